@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lvs.connection.ConnectionRecord;
 import dev.sluice.lvs.connection.ConnectionState;
+import dev.sluice.lvs.connection.RecordLayout;
 import dev.sluice.lvs.connection.Recording.Recipient;
 import dev.sluice.lvs.connection.Secret;
 import dev.sluice.lvs.connection.SharedConnection;
@@ -41,12 +42,17 @@ class RecordChannelTest {
 
   private static ByteBuffer record(int kind, double sent) {
     ByteBuffer bytes = ByteBuffer.allocate(ConnectionRecord.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-    bytes.putLong(16, 7).putLong(24, at(sent) - EPOCH).put(32, (byte) kind);
-    return signed(bytes.put(33, (byte) ConnectionState.SYN_RECV.number()));
+    bytes
+        .putLong(RecordLayout.Record.CHANNEL, 7)
+        .putLong(RecordLayout.Record.NANOS, at(sent) - EPOCH)
+        .put(RecordLayout.Record.KIND, (byte) kind);
+    return signed(bytes.put(RecordLayout.Record.STATE, (byte) ConnectionState.SYN_RECV.number()));
   }
 
   private static ByteBuffer signed(ByteBuffer bytes) {
-    return bytes.putLong(0, SipHash.of(bytes, 16, bytes.limit(), KEY.first(), KEY.second()));
+    return bytes.putLong(
+        RecordLayout.Record.SIGNATURE,
+        SipHash.of(bytes, RecordLayout.Record.CHANNEL, bytes.limit(), KEY.first(), KEY.second()));
   }
 
   private @Nullable SharedConnection accept(ByteBuffer bytes, double now) {
@@ -66,7 +72,7 @@ class RecordChannelTest {
   void onlyASignedAndFreshRecordCounts() {
     assertThat(requireNonNull(accept(record(CONNECTION, 10), 12)).idle()).isEqualTo(200);
     assertThat(accept(record(CONNECTION, 10), 15.1)).as("replayed").isNull();
-    for (int at = 16; at < ConnectionRecord.BYTES; at++) {
+    for (int at = RecordLayout.Record.CHANNEL; at < ConnectionRecord.BYTES; at++) {
       ByteBuffer forged = record(CONNECTION, 10);
       assertThat(accept(forged.put(at, (byte) (forged.get(at) ^ 1)), 10))
           .as("byte %d", at)
@@ -87,8 +93,12 @@ class RecordChannelTest {
       byte[] any = new byte[ConnectionRecord.BYTES];
       random.nextBytes(any);
       ByteBuffer bytes = ByteBuffer.wrap(any).order(ByteOrder.LITTLE_ENDIAN);
-      bytes.putLong(24, 10 * SECOND).put(32, (byte) CONNECTION);
-      bytes.put(33, (byte) random.nextInt(40)).put(34, (byte) random.nextInt(6));
+      bytes
+          .putLong(RecordLayout.Record.NANOS, 10 * SECOND)
+          .put(RecordLayout.Record.KIND, (byte) CONNECTION);
+      bytes
+          .put(RecordLayout.Record.STATE, (byte) random.nextInt(40))
+          .put(RecordLayout.Record.METHOD, (byte) random.nextInt(6));
       SharedConnection connection = accept(signed(bytes), 10);
       if (connection != null) {
         connections++;

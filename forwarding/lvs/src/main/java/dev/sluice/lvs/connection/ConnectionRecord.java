@@ -23,30 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConnectionRecord {
   /** The length of each one. */
-  public static final int BYTES = 152;
-
-  private static final int SIGNATURE = 0;
-  private static final int CHANNEL = 16;
-  private static final int NANOS = 24;
-  private static final int KIND = 32;
-  private static final int STATE = 33;
-  private static final int METHOD = 34;
-  private static final int FAMILY = 35;
-  private static final int SERVER_FAMILY = 36;
-  private static final int PROXIED = 37;
-  private static final int TOLD = 38;
-  private static final int CLIENT = 40;
-  private static final int VIP = 56;
-  private static final int SERVER = 72;
-  private static final int LOCAL = 88;
-  private static final int CLIENT_PORT = 104;
-  private static final int VIP_PORT = 106;
-  private static final int SERVER_PORT = 108;
-  private static final int LOCAL_PORT = 110;
-  private static final int PORT_AT_SERVER = 112;
-  private static final int MARK = 116;
-  private static final int NUMBERS = 120;
-  private static final int AF_INET6 = 10;
+  public static final int BYTES = RecordLayout.Record.SIZE;
 
   private static final List<Kind> KINDS = List.of(Kind.PROBE, Kind.CONNECTION, Kind.PAUSED);
   private static final List<ForwardingMethod> METHODS =
@@ -80,22 +57,25 @@ public final class ConnectionRecord {
 
   /** The number that the recipient has given its sender. */
   public long channel() {
-    return bytes.getLong(CHANNEL);
+    return bytes.getLong(RecordLayout.Record.CHANNEL);
   }
 
   /** Whether its sender has this key. Nothing else in it counts before. */
   public boolean isSignedBy(Secret key) {
-    return SipHash.of(bytes, CHANNEL, BYTES, key.first(), key.second()) == bytes.getLong(SIGNATURE);
+    return SipHash.of(bytes, RecordLayout.Record.CHANNEL, BYTES, key.first(), key.second())
+        == bytes.getLong(RecordLayout.Record.SIGNATURE);
   }
 
   /** When it was sent, by the channel's clock. */
   public long nanos() {
-    return bytes.getLong(NANOS);
+    return bytes.getLong(RecordLayout.Record.NANOS);
   }
 
   /** A kind of a later version counts as a probe. */
   public Kind kind() {
-    return unsigned(KIND) < KINDS.size() ? KINDS.get(unsigned(KIND)) : Kind.PROBE;
+    return unsigned(RecordLayout.Record.KIND) < KINDS.size()
+        ? KINDS.get(unsigned(RecordLayout.Record.KIND))
+        : Kind.PROBE;
   }
 
   /**
@@ -104,58 +84,58 @@ public final class ConnectionRecord {
    * @param idle as in {@link SharedConnection}
    */
   public @Nullable SharedConnection connection(int idle) {
-    ConnectionState state = ConnectionState.of(unsigned(STATE));
+    ConnectionState state = ConnectionState.of(unsigned(RecordLayout.Record.STATE));
     if (kind() != Kind.CONNECTION
-        || unsigned(METHOD) >= METHODS.size()
+        || unsigned(RecordLayout.Record.METHOD) >= METHODS.size()
         || (state != ConnectionState.SYN_RECV && state != ConnectionState.SYNACK)) {
       return null;
     }
-    boolean ipv6 = unsigned(FAMILY) == AF_INET6;
-    ForwardingMethod method = METHODS.get(unsigned(METHOD));
-    long mark = Integer.toUnsignedLong(bytes.getInt(MARK));
-    InetAddress vip = address(VIP, FAMILY);
+    boolean ipv6 = unsigned(RecordLayout.Record.FAMILY) == RecordLayout.FAMILY_IPV6;
+    ForwardingMethod method = METHODS.get(unsigned(RecordLayout.Record.METHOD));
+    long mark = Integer.toUnsignedLong(bytes.getInt(RecordLayout.Record.MARK));
+    InetAddress vip = address(RecordLayout.Record.VIP, RecordLayout.Record.FAMILY);
     var server =
         new Server(
             mark == 0
-                ? new VirtualServer.Key(vip, port(VIP_PORT), Protocol.TCP)
+                ? new VirtualServer.Key(vip, port(RecordLayout.Record.VIP_PORT), Protocol.TCP)
                 : VirtualServer.Key.ofMark(mark, ipv6 ? 6 : 4),
-            new RealKey(address(SERVER, SERVER_FAMILY), port(SERVER_PORT)),
+            new RealKey(
+                address(RecordLayout.Record.SERVER, RecordLayout.Record.SERVER_FAMILY),
+                port(RecordLayout.Record.SERVER_PORT)),
             method);
     Destination to =
         mark != 0 && method.translates()
-            ? new Destination(Protocol.TCP, vip, port(VIP_PORT))
+            ? new Destination(Protocol.TCP, vip, port(RecordLayout.Record.VIP_PORT))
             : null;
     return new SharedConnection(
         server,
-        ipv6 ? networkLong(CLIENT) : 0,
-        ipv6 ? networkLong(CLIENT + Long.BYTES) : networkLong(CLIENT) >>> Integer.SIZE,
-        port(CLIENT_PORT),
+        ipv6 ? networkLong(RecordLayout.Record.CLIENT) : 0,
+        ipv6
+            ? networkLong(RecordLayout.Record.CLIENT + Long.BYTES)
+            : networkLong(RecordLayout.Record.CLIENT) >>> Integer.SIZE,
+        port(RecordLayout.Record.CLIENT_PORT),
         state,
         idle,
-        port(LOCAL_PORT) == 0 ? to : localPort(to));
+        port(RecordLayout.Record.LOCAL_PORT) == 0 ? to : localPort(to));
   }
 
   private LocalPort localPort(@Nullable Destination to) {
     return new LocalPort(
-        address(LOCAL, SERVER_FAMILY),
-        port(LOCAL_PORT),
+        address(RecordLayout.Record.LOCAL, RecordLayout.Record.SERVER_FAMILY),
+        port(RecordLayout.Record.LOCAL_PORT),
         Protocol.TCP,
-        port(PORT_AT_SERVER),
+        port(RecordLayout.Record.PORT_AT_SERVER),
         new Numbers(
-            number(0),
-            number(1),
-            number(2),
-            number(3),
-            unsigned(PROXIED),
-            number(4),
-            number(5),
-            number(6),
-            Short.toUnsignedInt(bytes.getShort(TOLD))),
+            bytes.getInt(RecordLayout.Record.SEQUENCE),
+            bytes.getInt(RecordLayout.Record.STAMP),
+            bytes.getInt(RecordLayout.Record.ANSWER),
+            bytes.getInt(RecordLayout.Record.ANSWER_STAMP),
+            unsigned(RecordLayout.Record.PROXIED),
+            bytes.getInt(RecordLayout.Record.ENDS),
+            bytes.getInt(RecordLayout.Record.COOKIE),
+            bytes.getInt(RecordLayout.Record.FIRST),
+            Short.toUnsignedInt(bytes.getShort(RecordLayout.Record.TOLD))),
         to);
-  }
-
-  private int number(int index) {
-    return bytes.getInt(NUMBERS + index * Integer.BYTES);
   }
 
   private int unsigned(int at) {
@@ -171,7 +151,7 @@ public final class ConnectionRecord {
   }
 
   private InetAddress address(int at, int familyAt) {
-    byte[] address = new byte[unsigned(familyAt) == AF_INET6 ? 16 : 4];
+    byte[] address = new byte[unsigned(familyAt) == RecordLayout.FAMILY_IPV6 ? 16 : 4];
     bytes.get(at, address);
     return Addresses.of(address);
   }

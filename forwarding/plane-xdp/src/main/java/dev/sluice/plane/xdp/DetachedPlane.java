@@ -91,7 +91,7 @@ public final class DetachedPlane implements AutoCloseable {
     int calm = 0;
     for (int i = 0; i < SWEEPS && calm < CALM_SWEEPS; i++) {
       plane.tick();
-      boolean moving = plane.maps().config.get(JAVA_LONG, Layout.CONFIG_SETS_IN_USE) >>> 32 != 0;
+      boolean moving = plane.maps().config.get(JAVA_LONG, Layout.Config.SETS_IN_USE) >>> 32 != 0;
       calm = moving ? 0 : calm + 1;
     }
     if (calm < CALM_SWEEPS) {
@@ -102,7 +102,7 @@ public final class DetachedPlane implements AutoCloseable {
 
   private void resolve() {
     RealServerRecords lines = new RealServerRecords(plane.maps().reals);
-    int features = plane.maps().config.get(JAVA_INT, Layout.CONFIG_FEATURES);
+    int features = plane.maps().config.get(JAVA_INT, Layout.Config.FEATURES);
     lines.fastPath((features & Layout.NO_FAST_PATH) == 0);
     for (int r = 1; r < lines.limit(); r++) {
       if ((lines.flags(r) & Layout.REAL_USED) != 0) {
@@ -127,7 +127,7 @@ public final class DetachedPlane implements AutoCloseable {
         List.of(maps.connections, maps.embryos, maps.presence, maps.loads, maps.owns)) {
       table.fill((byte) 0);
     }
-    maps.config.set(JAVA_LONG, Layout.CONFIG_SPILLED, 0);
+    maps.config.set(JAVA_LONG, Layout.Config.SPILLED, 0);
     maps.drawFactors();
   }
 

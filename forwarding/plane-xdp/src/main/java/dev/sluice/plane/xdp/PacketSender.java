@@ -7,6 +7,8 @@ import dev.sluice.linux.bpf.BpfMap;
 import dev.sluice.linux.bpf.BpfObject;
 import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.linux.bpf.BpfSpec;
+import dev.sluice.plane.xdp.PacketSenderLayout.Ends;
+import dev.sluice.plane.xdp.PacketSenderLayout.Plan;
 import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.maps.BpfObjects;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
@@ -22,29 +24,8 @@ import org.jspecify.annotations.Nullable;
  * share the plane's tables. The layout of the plan is that of {@code bench/plan.h}.
  */
 public final class PacketSender implements AutoCloseable {
-  private static final int MASK = 0;
-  private static final int IN_TURN = 4;
-  private static final int NEXT = 8;
-  private static final int RANDOM = 12;
-  private static final int CLIENT = 16;
-  private static final int SERVICE = 20;
-  private static final int SERVICES = 24;
-  private static final int IPV6 = 28;
-  private static final int ANSWERS = 32;
-  private static final int TUNNEL = 36;
-  private static final int BYTES = 40;
-  private static final int DEVICE = 48;
-  private static final int CROWD = 52;
-  private static final int FRAME = 56;
-  private static final int FRAME_AT_MOST = 96;
-  private static final int STOPPED = 152;
-  private static final int SENT = 160;
-  private static final int RECORDS = 2;
-  private static final int REPLIES = 3;
-  private static final int ENDS_BYTES = 16;
-  private static final int ENDS_SEQUENCE = 12;
+  private static final int FRAME_AT_MOST = PacketSenderLayout.FRAME_WORDS * Long.BYTES;
   private static final int ETHERNET_BYTES = 14;
-  private static final int REPLACED = 2;
 
   private final BpfObject object;
   private final BpfProgram sender;
@@ -61,8 +42,8 @@ public final class PacketSender implements AutoCloseable {
     sender = object.program("sender");
     candidate = object.map("candidate");
     plan = object.map(".data.plan").mmap();
-    plan.set(JAVA_INT, RANDOM, 0x12d687);
-    plan.set(JAVA_INT, DEVICE, 1);
+    plan.set(JAVA_INT, Plan.RANDOM, 0x12d687);
+    plan.set(JAVA_INT, Plan.DEVICE, 1);
   }
 
   /** The hook of the programs. */
@@ -119,7 +100,7 @@ public final class PacketSender implements AutoCloseable {
 
   /** The device that {@code r1_swap} sends to. */
   public void device(int ifindex) {
-    plan.set(JAVA_INT, DEVICE, ifindex);
+    plan.set(JAVA_INT, Plan.DEVICE, ifindex);
   }
 
   /**
@@ -128,14 +109,14 @@ public final class PacketSender implements AutoCloseable {
    */
   public void circling(byte @Nullable [] header) {
     if (header != null) {
-      MemorySegment.copy(header, 0, plan, JAVA_BYTE, FRAME, ETHERNET_BYTES);
+      MemorySegment.copy(header, 0, plan, JAVA_BYTE, Plan.FRAME, ETHERNET_BYTES);
     }
-    plan.set(JAVA_INT, MASK, header == null ? 0 : 1);
+    plan.set(JAVA_INT, Plan.MASK, header == null ? 0 : 1);
   }
 
   /** How many packets {@code again} has seen, in 32 bits. */
   public int turns() {
-    return plan.get(JAVA_INT, NEXT);
+    return plan.get(JAVA_INT, Plan.NEXT);
   }
 
   /** A program of the references': {@code r0_nothing}, {@code r1_swap}, {@code r2_lru}. */
@@ -163,7 +144,7 @@ public final class PacketSender implements AutoCloseable {
   /** From now on sends requests to a program at XDP that answers them itself. */
   public void answered(byte[] bytes) {
     write(bytes, false, false);
-    plan.set(JAVA_INT, TUNNEL, REPLACED);
+    plan.set(JAVA_INT, Plan.TUNNEL, PacketSenderLayout.PLAN_REPLACED);
   }
 
   /** From now on sends a server's answers to the frame's destination and those after it. */
@@ -173,15 +154,15 @@ public final class PacketSender implements AutoCloseable {
 
   /** Sends requests of IPv4, and records how each client's leaves for its server. */
   public void record(BpfProgram to, int packets) {
-    plan.set(JAVA_INT, ANSWERS, RECORDS);
+    plan.set(JAVA_INT, Plan.ANSWERS, PacketSenderLayout.PLAN_RECORDS);
     double _ = send(to, 2 * packets); // every other turn records
-    plan.set(JAVA_INT, ANSWERS, 0);
+    plan.set(JAVA_INT, Plan.ANSWERS, 0);
   }
 
   /** The sequence number with which this client's recorded request left. */
   public int recordedSequence(int client) {
     return Integer.reverseBytes(
-        object.map("recorded").mmap().get(JAVA_INT, (long) client * ENDS_BYTES + ENDS_SEQUENCE));
+        object.map("recorded").mmap().get(JAVA_INT, (long) client * Ends.SIZE + Ends.SEQUENCE));
   }
 
   /**
@@ -190,12 +171,12 @@ public final class PacketSender implements AutoCloseable {
    */
   public void replies(byte[] bytes) {
     write(bytes, true, false);
-    plan.set(JAVA_INT, ANSWERS, REPLIES);
+    plan.set(JAVA_INT, Plan.ANSWERS, PacketSenderLayout.PLAN_REPLIES);
   }
 
   /** While stopped, a run sends nothing, and so ends soon. Any thread may call it. */
   public void stopped(boolean stopped) {
-    SharedMemory.putInt(plan, STOPPED, stopped ? 1 : 0);
+    SharedMemory.putInt(plan, Plan.STOPPED, stopped ? 1 : 0);
   }
 
   /**
@@ -208,7 +189,7 @@ public final class PacketSender implements AutoCloseable {
 
   /** The packets of all runs so far. Any thread may ask. */
   public long sent() {
-    return SharedMemory.getLong(plan, SENT);
+    return SharedMemory.getLong(plan, Plan.SENT);
   }
 
   /** What the program returned for the last packet of {@link #send} or {@link #sendOne}. */
@@ -220,15 +201,16 @@ public final class PacketSender implements AutoCloseable {
     boolean ipv6 = bytes[12] == (byte) 0x86;
     MemorySegment.copy(bytes, 0, room, JAVA_BYTE, 0, bytes.length);
     frame = room.asSlice(0, bytes.length);
-    MemorySegment.copy(frame, 0, plan, FRAME, bytes.length);
-    int source = word(bytes, ipv6 ? 34 : 26);
-    int destination = word(bytes, ipv6 ? 50 : 30);
-    plan.set(JAVA_INT, BYTES, bytes.length);
-    plan.set(JAVA_INT, IPV6, ipv6 ? 1 : 0);
-    plan.set(JAVA_INT, ANSWERS, answers ? 1 : 0);
-    plan.set(JAVA_INT, TUNNEL, tunnel ? 1 : 0);
-    plan.set(JAVA_INT, CLIENT, answers ? destination : source);
-    plan.set(JAVA_INT, SERVICE, destination);
+    MemorySegment.copy(frame, 0, plan, Plan.FRAME, bytes.length);
+    int source = word(bytes, ipv6 ? PacketSenderLayout.SOURCE6_AT : PacketSenderLayout.SOURCE4_AT);
+    int destination =
+        word(bytes, ipv6 ? PacketSenderLayout.DESTINATION6_AT : PacketSenderLayout.DESTINATION4_AT);
+    plan.set(JAVA_INT, Plan.BYTES, bytes.length);
+    plan.set(JAVA_INT, Plan.IPV6, ipv6 ? 1 : 0);
+    plan.set(JAVA_INT, Plan.ANSWERS, answers ? 1 : 0);
+    plan.set(JAVA_INT, Plan.TUNNEL, tunnel ? 1 : 0);
+    plan.set(JAVA_INT, Plan.CLIENT, answers ? destination : source);
+    plan.set(JAVA_INT, Plan.SERVICE, destination);
   }
 
   private static int word(byte[] bytes, int at) {
@@ -249,23 +231,23 @@ public final class PacketSender implements AutoCloseable {
 
   /** Sets the number of clients, and the first of them. */
   public void clients(int count, boolean inTurn, int first) {
-    plan.set(JAVA_INT, MASK, count - 1);
-    plan.set(JAVA_INT, IN_TURN, inTurn ? 1 : 0);
-    plan.set(JAVA_INT, NEXT, first);
+    plan.set(JAVA_INT, Plan.MASK, count - 1);
+    plan.set(JAVA_INT, Plan.IN_TURN, inTurn ? 1 : 0);
+    plan.set(JAVA_INT, Plan.NEXT, first);
   }
 
   /** The clients' addresses and ports. */
   public enum Crowd {
     /** Each address once, with any port. */
-    STREWN(0),
+    STREWN(PacketSenderLayout.CROWD_STREWN),
     /** Few addresses, 16,384 ports of each: a gateway or a load test. */
-    PORTS(1),
+    PORTS(PacketSenderLayout.CROWD_PORTS),
     /** Each address once, all with the same port. */
-    ADDRESSES(2),
+    ADDRESSES(PacketSenderLayout.CROWD_ADDRESSES),
     /** One network of 256 addresses, each with one port after the other. */
-    NETWORK(3),
+    NETWORK(PacketSenderLayout.CROWD_NETWORK),
     /** Any address, any port. */
-    RANDOM(4);
+    RANDOM(PacketSenderLayout.CROWD_RANDOM);
 
     private final int number;
 
@@ -276,17 +258,18 @@ public final class PacketSender implements AutoCloseable {
 
   /** Sets the clients' addresses and ports from now on. */
   public void crowd(Crowd crowd) {
-    plan.set(JAVA_INT, CROWD, crowd.number);
+    plan.set(JAVA_INT, Plan.CROWD, crowd.number);
   }
 
   /** To so many virtual addresses, a power of two, from the frame's on; each client has its own. */
   public void services(int count) {
-    plan.set(JAVA_INT, SERVICES, count - 1);
+    plan.set(JAVA_INT, Plan.SERVICES, count - 1);
   }
 
   /** The TCP flags from now on. */
   public void flags(int flags) {
-    plan.set(JAVA_BYTE, FRAME + (plan.get(JAVA_INT, IPV6) == 0 ? 47L : 67L), (byte) flags);
+    plan.set(
+        JAVA_BYTE, Plan.FRAME + (plan.get(JAVA_INT, Plan.IPV6) == 0 ? 47L : 67L), (byte) flags);
   }
 
   /**

@@ -37,6 +37,7 @@ import dev.sluice.plane.xdp.inspect.ServerQuestion;
 import dev.sluice.plane.xdp.inspect.TableReader;
 import dev.sluice.plane.xdp.inspect.Tracer;
 import dev.sluice.plane.xdp.layout.Event;
+import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.ServiceRecords;
 import dev.sluice.plane.xdp.maps.Machine;
 import dev.sluice.plane.xdp.maps.MapSizes;
@@ -164,8 +165,9 @@ public final class XdpPlane implements Plane {
     floods = new FloodMonitor(maps.services);
     migration = new Migration(maps, pins.fs(), pins.path(), clock::now);
     hops = new NextHops(RouteNetlink.open(), RouteMonitor.open(), this::hopChanged);
-    usedHops = new UsedHops(maps.map("used_hops").mmap());
-    defaultRoutes = new DefaultRoutes(maps.map("default_routes").mmap(), maps.config, clock::now);
+    usedHops = new UsedHops(maps.map(Layout.USED_HOPS_MAP).mmap());
+    defaultRoutes =
+        new DefaultRoutes(maps.map(Layout.DEFAULT_ROUTES_MAP).mmap(), maps.config, clock::now);
     hops.onRoutingChanged(defaultRoutes::withdraw);
     devices = setting.attached ? new PlaneDevices(hooks, maps, pins, hops) : null;
     // A plane taken over learns here where its servers are: by which devices must be known.

@@ -38,11 +38,11 @@ class AccessListsTest {
 
   private static boolean isListed(BpfMap trie, String client) {
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment key = arena.allocate(Layout.ACCESS_KEY_BYTES, Integer.BYTES);
-      key.set(JAVA_INT, Layout.ACCESS_KEY_BITS, 64);
-      key.set(JAVA_INT, Layout.ACCESS_KEY_SERVICE, SERVICE);
+      MemorySegment key = arena.allocate(Layout.AccessKey.SIZE, Integer.BYTES);
+      key.set(JAVA_INT, Layout.AccessKey.BITS, 64);
+      key.set(JAVA_INT, Layout.AccessKey.SERVICE, SERVICE);
       byte[] address = Rig.ip(client).getAddress();
-      MemorySegment.copy(address, 0, key, JAVA_BYTE, Layout.ACCESS_KEY_ADDRESS, address.length);
+      MemorySegment.copy(address, 0, key, JAVA_BYTE, Layout.AccessKey.ADDRESS, address.length);
       return trie.lookup(key, arena.allocate(JAVA_INT));
     }
   }

@@ -302,7 +302,7 @@ class AwaitedConnectionsTest {
       rig.plane
           .maps()
           .sources
-          .set(ValueLayout.JAVA_INT, Layout.SOURCE_BYTES + Layout.SOURCE_NEXT, 0);
+          .set(ValueLayout.JAVA_INT, Layout.Source.SIZE + Layout.Source.NEXT, 0);
     }
   }
 

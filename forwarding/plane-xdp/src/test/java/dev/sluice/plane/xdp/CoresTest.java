@@ -57,9 +57,6 @@ class CoresTest {
   /** Floods that may pass before the processors send at the same time. */
   private static final int ATTEMPTS = 10;
 
-  /** Of {@code struct own}, and its value in a busy slot. */
-  private static final int OWN_MET = 24;
-
   private static final int MEETINGS = 4;
 
   @BeforeEach
@@ -293,8 +290,8 @@ class CoresTest {
   }
 
   private static boolean hadBusySlots(MemorySegment owns) {
-    for (long at = 0; at < owns.byteSize(); at += Layout.OWN_BYTES) {
-      if (owns.get(JAVA_SHORT, at + OWN_MET) >= MEETINGS) {
+    for (long at = 0; at < owns.byteSize(); at += Layout.Own.SIZE) {
+      if (owns.get(JAVA_SHORT, at + Layout.Own.MET) >= MEETINGS) {
         return true;
       }
     }

@@ -93,8 +93,8 @@ class FastStepTest {
 
   private static long fastPackets(Rig rig) {
     MemorySegment traffic = rig.plane.maps().traffic;
-    return LongStream.range(0, traffic.byteSize() / Layout.TRAFFIC_BYTES)
-        .map(i -> traffic.get(JAVA_LONG, i * Layout.TRAFFIC_BYTES + Layout.TRAFFIC_FAST_PACKETS))
+    return LongStream.range(0, traffic.byteSize() / Layout.Traffic.SIZE)
+        .map(i -> traffic.get(JAVA_LONG, i * Layout.Traffic.SIZE + Layout.Traffic.FAST_PACKETS))
         .sum();
   }
 
@@ -106,7 +106,7 @@ class FastStepTest {
         .maps()
         .changes
         .drain((way, _, _) -> {
-          int meta = table.get(JAVA_INT, (long) way * Layout.CONN_BYTES + Layout.CONN_META);
+          int meta = table.get(JAVA_INT, (long) way * Layout.Conn.SIZE + Layout.Conn.META);
           states.add(meta >> Layout.STATE_SHIFT & Layout.STATE_MASK);
         });
     return states.stream().sorted().toList();
@@ -192,7 +192,7 @@ class FastStepTest {
             rig.plane.status().verdicts(),
             rig.plane.events(),
             takeFlagged(rig),
-            Arrays.toString(streaks.asSlice(0, 8L * Layout.STREAK_BYTES).toArray(JAVA_INT)))
+            Arrays.toString(streaks.asSlice(0, 8L * Layout.Streak.SIZE).toArray(JAVA_INT)))
         .map(Object::toString)
         .reduce("", (a, b) -> a + b + "\n");
   }

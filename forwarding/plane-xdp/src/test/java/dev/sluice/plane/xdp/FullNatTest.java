@@ -133,8 +133,8 @@ class FullNatTest {
     }
     try (Rig rig = open(new ServiceTable(services))) {
       // Ports 2000 to 2069, of which ten are free.
-      rig.plane.maps().config.set(JAVA_SHORT, Layout.CONFIG_FIRST_PORT, (short) 2000);
-      rig.plane.maps().config.set(JAVA_INT, Layout.CONFIG_PORTS, 70);
+      rig.plane.maps().config.set(JAVA_SHORT, Layout.Config.FIRST_PORT, (short) 2000);
+      rig.plane.maps().config.set(JAVA_INT, Layout.Config.PORTS, 70);
       for (int client = 1001; client <= 1040; client++) {
         Outcome syn = rig.send(hook, Frame.tcp().from("198.51.100.1", client).flags(Frame.SYN));
         if (syn.forwarded(hook)) {
@@ -213,9 +213,9 @@ class FullNatTest {
         }
       }
       MemorySegment sources = rig.plane.maps().sources;
-      for (long at = 0; at < sources.byteSize(); at += Layout.SOURCE_BYTES) {
-        int next = sources.get(JAVA_INT, at + Layout.SOURCE_NEXT);
-        sources.set(JAVA_INT, at + Layout.SOURCE_NEXT, next - 299);
+      for (long at = 0; at < sources.byteSize(); at += Layout.Source.SIZE) {
+        int next = sources.get(JAVA_INT, at + Layout.Source.NEXT);
+        sources.set(JAVA_INT, at + Layout.Source.NEXT, next - 299);
       }
       assertThat(
               rig.send(hook, Frame.tcp().from("198.51.100.2", 4000).flags(Frame.SYN))
@@ -270,7 +270,7 @@ class FullNatTest {
         rig.plane.tick();
       }
       rig.resolve();
-      long inUse = rig.plane.maps().config.get(JAVA_LONG, Layout.CONFIG_SETS_IN_USE);
+      long inUse = rig.plane.maps().config.get(JAVA_LONG, Layout.Config.SETS_IN_USE);
       assertThat(inUse).as("it has grown, and nothing is moved any more").isEqualTo(8191);
       assertThat(new HashSet<>(ports.values())).hasSize(CROWD);
       ports.forEach((client, port) -> {

@@ -222,7 +222,7 @@ class Ipv6StagesTest {
         Arena arena = Arena.ofConfined()) {
       other.apply(table(WEB));
       MemorySegment stranger = arena.allocateFrom(JAVA_INT, other.tc().fd());
-      other.plane().maps().map(Layout.FAMILIES_TC).update(Layout.PROGRAM_IPV6, stranger);
+      other.plane().maps().map(Layout.FAMILIES_TC_MAP).update(Layout.PROGRAM_IPV6, stranger);
     }
     List<ProgramInfo> ours;
     try (DetachedPlane killed = DetachedPlane.pinned(OPTIONS)) {

@@ -54,7 +54,7 @@ class KeyCollisionsTest {
   }
 
   private static int marked(Rig rig) {
-    return rig.plane.maps().config.get(JAVA_INT, Layout.CONFIG_KEY_COLLISIONS);
+    return rig.plane.maps().config.get(JAVA_INT, Layout.Config.KEY_COLLISIONS);
   }
 
   @ParameterizedTest

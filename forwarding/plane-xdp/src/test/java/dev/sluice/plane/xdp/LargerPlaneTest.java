@@ -182,9 +182,9 @@ class LargerPlaneTest {
       CompletableFuture.runAsync(() -> after.plane().inherit(() -> table(2))).join();
       MemorySegment entries = after.plane().maps().connections;
       assertThat(
-              LongStream.range(0, entries.byteSize() / Layout.CONN_BYTES)
+              LongStream.range(0, entries.byteSize() / Layout.Conn.SIZE)
                   .filter(
-                      way -> entries.get(JAVA_LONG, way * Layout.CONN_BYTES + Layout.CONN_KEY) != 0)
+                      way -> entries.get(JAVA_LONG, way * Layout.Conn.SIZE + Layout.Conn.KEY) != 0)
                   .count())
           .isGreaterThanOrEqualTo(CLIENTS);
       after.apply(table(3));
@@ -205,7 +205,7 @@ class LargerPlaneTest {
         assertThat(segment(before, CLIENTS, Frame.ACK)).isEqualTo(late);
         // Like the entries that a peer sends, none has a recent time.
         MemorySegment entries = before.plane().maps().connections;
-        for (long at = Layout.CONN_SEEN; at < entries.byteSize(); at += Layout.CONN_BYTES) {
+        for (long at = Layout.Conn.SEEN; at < entries.byteSize(); at += Layout.Conn.SIZE) {
           SharedMemory.addInt(entries, at, -10 * Jiffies.perSecond());
         }
 
@@ -227,25 +227,25 @@ class LargerPlaneTest {
     try (DetachedPlane before = planes.pinned(small);
         Arena arena = Arena.ofConfined()) {
       before.apply(table(3));
-      MemorySegment asker = arena.allocate(Layout.NAT_CLIENT_BYTES, 8);
-      MemorySegment asked = arena.allocate(Layout.VIRTUAL_ENDPOINT_BYTES, 8);
-      MemorySegment datagram = arena.allocate(Layout.DATAGRAM_BYTES, 8);
-      MemorySegment trail = arena.allocate(Layout.TRAIL_BYTES, 8);
+      MemorySegment asker = arena.allocate(Layout.NatClient.SIZE, 8);
+      MemorySegment asked = arena.allocate(Layout.VirtualEndpoint.SIZE, 8);
+      MemorySegment datagram = arena.allocate(Layout.Datagram.SIZE, 8);
+      MemorySegment trail = arena.allocate(Layout.Trail.SIZE, 8);
       int last = number(before, table(3).services().getLast());
-      asker.set(JAVA_INT, Layout.NAT_CLIENT_REAL, last);
-      asked.set(JAVA_INT, 0, 7);
+      asker.set(JAVA_INT, Layout.NatClient.REAL, last);
+      asked.set(JAVA_INT, Layout.VirtualEndpoint.ADDRESS, 7);
       before.plane().maps().map("askers").update(asker, asked);
-      trail.set(JAVA_INT, Layout.TRAIL_REAL, last);
+      trail.set(JAVA_INT, Layout.Trail.REAL, last);
       before.plane().maps().map("fragments").update(datagram, trail);
       try (DetachedPlane after = planes.pinned(small.withTables(1 << 16, 1 << 12))) {
         after.apply(new ServiceTable(table(3).services().reversed()));
         int now = number(after, table(3).services().getLast());
         assertThat(now).isNotEqualTo(last);
-        asker.set(JAVA_INT, Layout.NAT_CLIENT_REAL, now);
+        asker.set(JAVA_INT, Layout.NatClient.REAL, now);
         assertThat(after.plane().maps().map("askers").lookup(asker, asked)).isTrue();
-        assertThat(asked.get(JAVA_INT, 0)).isEqualTo(7);
+        assertThat(asked.get(JAVA_INT, Layout.VirtualEndpoint.ADDRESS)).isEqualTo(7);
         assertThat(after.plane().maps().map("fragments").lookup(datagram, trail)).isTrue();
-        assertThat(trail.get(JAVA_INT, Layout.TRAIL_REAL)).isEqualTo(now);
+        assertThat(trail.get(JAVA_INT, Layout.Trail.REAL)).isEqualTo(now);
       }
     }
   }

@@ -104,7 +104,7 @@ final class LoadedPrograms implements AutoCloseable {
    */
   void removeStages() {
     try (Arena arena = Arena.ofConfined()) {
-      for (String name : List.of(Layout.FAMILIES_XDP, Layout.FAMILIES_TC)) {
+      for (String name : List.of(Layout.FAMILIES_XDP_MAP, Layout.FAMILIES_TC_MAP)) {
         BpfMap stages = loaded.map(name);
         for (int i = 0; i < stages.info().maxEntries(); i++) {
           boolean _ = stages.delete(arena.allocateFrom(JAVA_INT, i));

@@ -70,7 +70,7 @@ class LoadedProgramsTest {
       assertThat(used.maps().program(late.getLast()).info().id()).isEqualTo(before);
       for (XdpPlane plane : List.of(used, fresh)) {
         // By chance.
-        for (long at = Layout.CONFIG_SEED; at < Layout.CONFIG_SETS_IN_USE; at += Long.BYTES) {
+        for (long at = Layout.Config.SEED; at < Layout.Config.SETS_IN_USE; at += Long.BYTES) {
           plane.maps().config.set(JAVA_LONG, at, 0);
         }
       }
@@ -98,7 +98,7 @@ class LoadedProgramsTest {
     try (PlaneLender planes = new PlaneLender();
         DetachedPlane plane = planes.detached(OPTIONS);
         Arena arena = Arena.ofConfined()) {
-      BpfMap stages = plane.plane().maps().map(Layout.FAMILIES_XDP);
+      BpfMap stages = plane.plane().maps().map(Layout.FAMILIES_XDP_MAP);
       MemorySegment ipv4 = arena.allocateFrom(JAVA_INT, Layout.PROGRAM_IPV4);
       assertThat(stages.lookup(ipv4, arena.allocate(JAVA_INT))).isFalse();
       assertThat(plane.xdp().info().id()).isEqualTo(before);

@@ -320,7 +320,7 @@ class ManyPortsNatTest {
   private static void forget(XdpPlane p) {
     try (Arena arena = Arena.ofConfined();
         BpfMap askers = p.maps().map("askers").duplicate()) {
-      MemorySegment key = arena.allocate(Layout.NAT_CLIENT_BYTES, 8);
+      MemorySegment key = arena.allocate(Layout.NatClient.SIZE, 8);
       int forgotten = 0;
       while (askers.anyKey(key)) {
         forgotten += askers.delete(key) ? 1 : 0;

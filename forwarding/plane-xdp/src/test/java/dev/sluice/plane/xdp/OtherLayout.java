@@ -58,13 +58,13 @@ final class OtherLayout {
 
   /** Only the number is another one. */
   static void renumber(Path pins) {
-    change(pins, "config", c -> c.set(JAVA_INT, Layout.CONFIG_LAYOUT, Layout.VERSION + 1));
+    change(pins, "config", c -> c.set(JAVA_INT, Layout.Config.LAYOUT, Layout.SLUICE_LAYOUT + 1));
   }
 
   /** As versions before the first description left it. */
   static void withoutDescription(Path pins) {
     try (BpfFs fs = BpfFs.open()) {
-      if (!fs.unpin(PlaneMaps.pin(pins, Layout.TABLE_DESCRIPTION))) {
+      if (!fs.unpin(PlaneMaps.pin(pins, Layout.PORTRAIT_MAP))) {
         throw new AssertionError("there was none in " + pins);
       }
     }
@@ -72,10 +72,10 @@ final class OtherLayout {
 
   /** As the first description, of layout 18: without totals, calls and all that came later. */
   static void describeConnectionsOnly(Path pins) {
-    change(pins, "config", c -> c.set(JAVA_INT, Layout.CONFIG_LAYOUT, 18));
+    change(pins, "config", c -> c.set(JAVA_INT, Layout.Config.LAYOUT, 18));
     change(
         pins,
-        Layout.TABLE_DESCRIPTION,
+        Layout.PORTRAIT_MAP,
         map -> {
           String text = new String(map.toArray(JAVA_BYTE), StandardCharsets.US_ASCII);
           String first =
@@ -92,19 +92,25 @@ final class OtherLayout {
   /** The fields are at other places, as the description says. */
   static void permute(Path pins) {
     for (String table : new String[] {"conns", "embryos"}) {
-      swap(pins, table, Layout.CONN_BYTES, Layout.CONN_META, Layout.CONN_SEEN, 4);
+      swap(pins, table, Layout.Conn.SIZE, Layout.Conn.META, Layout.Conn.SEEN, 4);
     }
-    swap(pins, "services", Layout.SERVICE_BYTES, Layout.SERVICE_ADDRESS, 16, 16);
-    swap(pins, "reals", Layout.REAL_BYTES, Layout.REAL_PORT, Layout.REAL_WEIGHT, 2);
+    swap(
+        pins,
+        "services",
+        Layout.Service.SIZE,
+        Layout.Service.ADDRESS,
+        Layout.Service.RING,
+        Layout.Address.SIZE);
+    swap(pins, "reals", Layout.Real.SIZE, Layout.Real.PORT, Layout.Real.WEIGHT, 2);
     change(
         pins,
-        Layout.TABLE_DESCRIPTION,
+        Layout.PORTRAIT_MAP,
         map ->
             TableDescription.read(map)
-                .with("conn.meta", Layout.CONN_SEEN)
-                .with("conn.seen", Layout.CONN_META)
-                .with("service.address", 16)
-                .with("real.port", Layout.REAL_WEIGHT)
+                .with("conn.meta", Layout.Conn.SEEN)
+                .with("conn.seen", Layout.Conn.META)
+                .with("service.address", Layout.Service.RING)
+                .with("real.port", Layout.Real.WEIGHT)
                 .with("what.only.they.know", 1)
                 .write(map));
   }

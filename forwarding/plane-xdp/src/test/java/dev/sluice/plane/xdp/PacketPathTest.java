@@ -279,8 +279,8 @@ class PacketPathTest {
       rig.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1)));
       Frame unknown = Frame.tcp().from("198.51.100.1", 1024).flags(Frame.ACK);
       assertThat(rig.send(hook, unknown).passed(hook)).isTrue();
-      int knobs = rig.plane.maps().config.get(JAVA_INT, Layout.CONFIG_KNOBS);
-      rig.plane.maps().config.set(JAVA_INT, Layout.CONFIG_KNOBS, knobs | Layout.KNOB_MIGRATING);
+      int knobs = rig.plane.maps().config.get(JAVA_INT, Layout.Config.KNOBS);
+      rig.plane.maps().config.set(JAVA_INT, Layout.Config.KNOBS, knobs | Layout.KNOB_MIGRATING);
       assertThat(rig.send(hook, unknown).dropped(hook)).isTrue();
     }
   }

@@ -5,6 +5,7 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
+import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
@@ -37,8 +38,6 @@ record PortState(
     OPEN
   }
 
-  private static final int TOA = 1;
-
   /** The slot of a plane that has only one port. */
   static final class Slot {
     private final MemorySegment ports;
@@ -51,22 +50,25 @@ record PortState(
     }
 
     PortState read() {
-      while (ports.get(JAVA_LONG, place * 64) == 0) {
+      while (ports.get(JAVA_LONG, place * Layout.LocalPort.SIZE + Layout.LocalPort.KEY) == 0) {
         place++;
       }
-      MemorySegment port = ports.asSlice(place * 64, 64);
+      MemorySegment port = ports.asSlice(place * Layout.LocalPort.SIZE, Layout.LocalPort.SIZE);
       return new PortState(
-          port.get(JAVA_LONG, 0),
-          port.get(JAVA_SHORT, 30) & 0xffff,
-          port.get(JAVA_SHORT, 34) & 0xfc00,
-          port.get(JAVA_BYTE, 59) & 0xff,
-          port.get(JAVA_INT, 48),
-          (port.get(JAVA_INT, 36) | port.get(JAVA_INT, 40) | port.get(JAVA_INT, 44)) != 0,
-          proxied.get(JAVA_BYTE, place * 16 + 7) & 3);
+          port.get(JAVA_LONG, Layout.LocalPort.KEY),
+          port.get(JAVA_SHORT, Layout.LocalPort.PHASE) & 0xffff,
+          port.get(JAVA_SHORT, Layout.LocalPort.LOCAL) & 0xfc00,
+          port.get(JAVA_BYTE, Layout.LocalPort.HEADER) & 0xff,
+          port.get(JAVA_INT, Layout.LocalPort.ENDS),
+          (port.get(JAVA_INT, Layout.LocalPort.SEQUENCE)
+                  | port.get(JAVA_INT, Layout.LocalPort.STAMP)
+                  | port.get(JAVA_INT, Layout.LocalPort.ANSWER))
+              != 0,
+          proxied.get(JAVA_BYTE, place * Layout.ProxiedPort.SIZE + Layout.ProxiedPort.STATE) & 3);
     }
 
     void clear() {
-      ports.asSlice(place * 64, 64).fill((byte) 0);
+      ports.asSlice(place * Layout.LocalPort.SIZE, Layout.LocalPort.SIZE).fill((byte) 0);
     }
   }
 
@@ -126,8 +128,10 @@ record PortState(
     require(key > 0, "the port is unlocked");
     require(life() != Life.OPEN || phase == 0, "an open port keeps no number in its phase");
     require(delivery != Delivery.NEW, "the first segment chooses the method");
-    require(((header & 0x7f) != 0) == (method() > TOA), "just the PROXY protocol has a header");
-    if (sent() && method() != TOA) {
+    require(
+        ((header & 0x7f) != 0) == (method() > Layout.TELLS_TOA),
+        "just the PROXY protocol has a header");
+    if (sent() && method() != Layout.TELLS_TOA) {
       require(delivery == Delivery.SENT || delivery == Delivery.DONE, "no header goes too early");
     }
     if (proxy() == Proxy.WAITING) {
@@ -137,9 +141,12 @@ record PortState(
     }
     if ((flags & 0x8000) == 0) {
       require(!shifted && proxy() == Proxy.NONE, "a port with offsets is slow");
-      require(delivery == Delivery.NONE || method() == TOA, "a port with a PROXY header is slow");
       require(
-          delivery == Delivery.NONE || delivery == Delivery.DONE, "a port that owes TOA is slow");
+          delivery == Delivery.NONE || method() == Layout.TELLS_TOA,
+          "a port with a PROXY header is slow");
+      require(
+          delivery == Delivery.NONE || delivery == Delivery.DONE,
+          "a port that owes Layout.TELLS_TOA is slow");
     }
   }
 

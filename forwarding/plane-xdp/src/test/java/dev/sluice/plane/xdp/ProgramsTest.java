@@ -207,7 +207,7 @@ class ProgramsTest {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment fd = arena.allocate(JAVA_INT);
       fd.set(JAVA_INT, 0, maps.program("sluice_clock").fd());
-      maps.map(Layout.FAMILIES_XDP).update(3, fd);
+      maps.map(Layout.FAMILIES_XDP_MAP).update(Layout.PROGRAM_ICMP, fd);
     }
   }
 

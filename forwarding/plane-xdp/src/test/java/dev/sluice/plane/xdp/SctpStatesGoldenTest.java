@@ -108,11 +108,11 @@ class SctpStatesGoldenTest {
 
   /** Puts the only entry into a state. */
   private static void force(MemorySegment table, int state) {
-    for (long at = 0; at < table.byteSize(); at += Layout.CONN_BYTES) {
-      if (table.get(JAVA_LONG, at) != 0) {
-        int meta = table.get(JAVA_INT, at + Layout.CONN_META);
+    for (long at = 0; at < table.byteSize(); at += Layout.Conn.SIZE) {
+      if (table.get(JAVA_LONG, at + Layout.Conn.KEY) != 0) {
+        int meta = table.get(JAVA_INT, at + Layout.Conn.META);
         int cleared = meta & ~(Layout.STATE_MASK << Layout.STATE_SHIFT);
-        table.set(JAVA_INT, at + Layout.CONN_META, cleared | state << Layout.STATE_SHIFT);
+        table.set(JAVA_INT, at + Layout.Conn.META, cleared | state << Layout.STATE_SHIFT);
       }
     }
   }

@@ -23,7 +23,7 @@ class ServiceIndexTest {
         String address = "198.18.%d.%d".formatted(i / 256, i % 256);
         endpoints.add(new Endpoint(Rig.ip(address), 80, Protocol.TCP));
       }
-      long bytes = (long) ServiceIndex.bucketsFor(SERVICES) * Layout.BUCKET_BYTES;
+      long bytes = (long) ServiceIndex.bucketsFor(SERVICES) * Layout.ServiceBucket.SIZE;
       ServiceIndex index =
           new ServiceIndex(arena.allocate(bytes, 64), n -> endpoints.get(n - 1).address());
       for (int i = 0; i < SERVICES; i++) {

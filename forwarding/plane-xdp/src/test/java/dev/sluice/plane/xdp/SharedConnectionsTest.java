@@ -274,14 +274,14 @@ class SharedConnectionsTest {
   private static Set<String> askers(Rig rig) {
     Set<String> all = new TreeSet<>();
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment keys = arena.allocate(100L * Layout.NAT_CLIENT_BYTES, 8);
-      MemorySegment values = arena.allocate(100L * Layout.VIRTUAL_ENDPOINT_BYTES, 8);
+      MemorySegment keys = arena.allocate(100L * Layout.NatClient.SIZE, 8);
+      MemorySegment values = arena.allocate(100L * Layout.VirtualEndpoint.SIZE, 8);
       int count = rig.plane.maps().map("askers").lookupBatch(keys, values, 100);
       for (int i = 0; i < count; i++) {
         all.add(
-            hex(keys, i, Layout.NAT_CLIENT_BYTES)
+            hex(keys, i, Layout.NatClient.SIZE)
                 + " "
-                + hex(values, i, Layout.VIRTUAL_ENDPOINT_BYTES));
+                + hex(values, i, Layout.VirtualEndpoint.SIZE));
       }
     }
     return all;

@@ -65,7 +65,7 @@ class StandbyTest {
       backup.plane.tick();
       bytes += backup.plane.sweptBytes();
     }
-    return bytes / Layout.SET_BYTES;
+    return bytes / Layout.ConnSet.SIZE;
   }
 
   private void standBy(int connections) {
@@ -99,7 +99,7 @@ class StandbyTest {
   void entriesThatFoundTheirSetsFullExpireToo() {
     standBy(2000);
     copy(Rig.WEB, ConnectionState.FIN_WAIT, 2000, 3 * SETS);
-    assertThat(SharedMemory.getLong(backup.plane.maps().config, Layout.CONFIG_SPILLED)).isNotZero();
+    assertThat(SharedMemory.getLong(backup.plane.maps().config, Layout.Config.SPILLED)).isNotZero();
     pass(1);
     assertThat(backup.plane.entries()).isEqualTo(connections()).isGreaterThan(2 * SETS);
     assertThat(pass(FIN_SECONDS - 1)).isZero();

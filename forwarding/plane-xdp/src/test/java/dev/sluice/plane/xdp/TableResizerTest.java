@@ -114,7 +114,7 @@ class TableResizerTest {
   }
 
   private static long setsInUse(Rig rig) {
-    return rig.plane.maps().config.get(JAVA_LONG, Layout.CONFIG_SETS_IN_USE);
+    return rig.plane.maps().config.get(JAVA_LONG, Layout.Config.SETS_IN_USE);
   }
 
   private static void settle(Rig rig, long sets) {
@@ -233,13 +233,13 @@ class TableResizerTest {
         long set = hashes.set(client, which) & 8191;
         for (int way = 0; way < Layout.WAYS; others++) {
           if (others != client && (hashes.set(others, which) & 8191) == set) {
-            long at = set * Layout.SET_BYTES + (long) way++ * Layout.CONN_BYTES;
-            MemorySegment.copy(table, own, table, at, Layout.CONN_BYTES);
+            long at = set * Layout.ConnSet.SIZE + (long) way++ * Layout.Conn.SIZE;
+            MemorySegment.copy(table, own, table, at, Layout.Conn.SIZE);
             table.set(JAVA_LONG, at, hashes.key(others));
           }
         }
       }
-      rig.plane.maps().config.set(JAVA_LONG, Layout.CONFIG_SETS_IN_USE, 4095L << 32 | 8191);
+      rig.plane.maps().config.set(JAVA_LONG, Layout.Config.SETS_IN_USE, 4095L << 32 | 8191);
       settle(rig, 8192);
       assertThat(rig.send(Hook.XDP, datagram(false, client)).server()).isEqualTo(server);
       assertThat(rig.plane.connections(Integer.MAX_VALUE)).as("no entry twice").hasSize(9);
@@ -248,10 +248,10 @@ class TableResizerTest {
 
   /** The place of the first entry in these sets. */
   private static long entryIn(MemorySegment table, long set, long sets) {
-    long at = set * Layout.SET_BYTES;
-    while (table.get(JAVA_LONG, at) == 0) {
-      at += Layout.CONN_BYTES;
-      assertThat(at).isLessThan((set + sets) * Layout.SET_BYTES);
+    long at = set * Layout.ConnSet.SIZE;
+    while (table.get(JAVA_LONG, at + Layout.Conn.KEY) == 0) {
+      at += Layout.Conn.SIZE;
+      assertThat(at).isLessThan((set + sets) * Layout.ConnSet.SIZE);
     }
     return at;
   }
@@ -267,8 +267,8 @@ class TableResizerTest {
      */
     Hashes(Rig rig, long entry) {
       flow = rig.plane.maps().connections.get(JAVA_LONG, entry) & ~0xffff_ffffL;
-      long service = (flow >>> Layout.SERVICE_SHIFT) * Layout.SERVICE_BYTES;
-      endpoint = rig.plane.maps().services.get(JAVA_LONG, service + Layout.SERVICE_KEY);
+      long service = (flow >>> Layout.SERVICE_SHIFT) * Layout.Service.SIZE;
+      endpoint = rig.plane.maps().services.get(JAVA_LONG, service + Layout.Service.KEY);
       secrets = AddressBytes.Secrets.of(rig.plane.maps().config);
     }
 
@@ -281,7 +281,7 @@ class TableResizerTest {
     }
 
     private static long mixed(long hash) {
-      return (hash ^ hash >>> 32) * AddressBytes.OTHER_HASH;
+      return (hash ^ hash >>> 32) * Layout.OTHER_HASH;
     }
 
     /** A client's first or second set, in a table of any size. */

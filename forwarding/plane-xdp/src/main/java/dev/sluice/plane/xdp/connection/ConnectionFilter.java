@@ -17,9 +17,6 @@ import java.lang.foreign.MemorySegment;
  * in the table. A filter has four bytes for each set in use when it is cleared.
  */
 public final class ConnectionFilter {
-  /** As in {@code stages/conn_sets.h}. */
-  static final int SET_SHIFT = 40;
-
   /** Bits of an entry in one of the two sets where a packet looks first, and of any other. */
   private static final int NEAR_BITS = 3;
 
@@ -44,8 +41,8 @@ public final class ConnectionFilter {
     config = maps.config;
     services = maps.services;
     secrets = AddressBytes.Secrets.of(config);
-    sets = (int) (maps.connections.byteSize() / Layout.SET_BYTES);
-    halfOpenSets = maps.embryos.byteSize() / Layout.SET_BYTES;
+    sets = (int) (maps.connections.byteSize() / Layout.ConnSet.SIZE);
+    halfOpenSets = maps.embryos.byteSize() / Layout.ConnSet.SIZE;
   }
 
   /**
@@ -57,7 +54,7 @@ public final class ConnectionFilter {
     lastSet = setsInUse - 1;
     if (!filling) {
       size = Math.min(sets, 4 * setsInUse);
-      SharedMemory.putInt(config, Layout.CONFIG_FILTER_BYTES + spare() * 4L, size - 1);
+      SharedMemory.putInt(config, Layout.Config.FILTER_BYTES + spare() * 4L, size - 1);
       filters.asSlice(spare() * (long) sets, size).fill((byte) 0);
     }
   }
@@ -75,7 +72,8 @@ public final class ConnectionFilter {
   public boolean mark(long key, long set) {
     long hash = hash(key);
     boolean near =
-        set == ((hash >>> SET_SHIFT) & lastSet) || set == ((mixed(hash) >>> SET_SHIFT) & lastSet);
+        set == ((hash >>> Layout.SET_SHIFT) & lastSet)
+            || set == ((mixed(hash) >>> Layout.SET_SHIFT) & lastSet);
     if (filling) {
       mark(hash, near ? NEAR_BITS : OVERFLOW_BITS);
     }
@@ -85,7 +83,7 @@ public final class ConnectionFilter {
   /** Whether the main table is certainly empty: each of its entries has bits in the filter. */
   public boolean isEmpty() {
     int read = 1 - spare();
-    long bytes = SharedMemory.getInt(config, Layout.CONFIG_FILTER_BYTES + read * 4L) + 1L;
+    long bytes = SharedMemory.getInt(config, Layout.Config.FILTER_BYTES + read * 4L) + 1L;
     long from = read * (long) sets;
     // All are zero if the first is, and each equals the next. The JDK compares in bulk.
     return filters.get(JAVA_BYTE, from) == 0
@@ -100,7 +98,7 @@ public final class ConnectionFilter {
   public void markHalfOpen(long key, long set) {
     if (filling) {
       long hash = hash(key);
-      long first = mixed(hash) >>> SET_SHIFT;
+      long first = mixed(hash) >>> Layout.SET_SHIFT;
       if (((first ^ set) & (halfOpenSets - 1) & ~1L) != 0) {
         mark(hash, NEAR_BITS);
       }
@@ -108,18 +106,18 @@ public final class ConnectionFilter {
   }
 
   static long mixed(long hash) {
-    return (hash ^ (hash >>> 32)) * AddressBytes.OTHER_HASH;
+    return (hash ^ (hash >>> 32)) * Layout.OTHER_HASH;
   }
 
   long hash(long key) {
-    long service = (key >>> Layout.SERVICE_SHIFT & 0x7fff) * Layout.SERVICE_BYTES;
-    long endpoint = services.get(JAVA_LONG, service + Layout.SERVICE_KEY);
+    long service = (key >>> Layout.SERVICE_SHIFT & (Layout.MAX_SERVICES - 1)) * Layout.Service.SIZE;
+    long endpoint = services.get(JAVA_LONG, service + Layout.Service.KEY);
     return AddressBytes.flowHash(key, endpoint, secrets);
   }
 
   private void mark(long hash, int count) {
-    long at = (spare() * (long) sets + ((int) (hash >>> SET_SHIFT) & (size - 1))) & ~7L;
-    long numbers = hash * AddressBytes.OTHER_HASH;
+    long at = (spare() * (long) sets + ((int) (hash >>> Layout.SET_SHIFT) & (size - 1))) & ~7L;
+    long numbers = hash * Layout.OTHER_HASH;
     long bits = 0;
     for (int i = 1; i <= count; i++) {
       bits |= 1L << (numbers >>> (Long.SIZE - 6 * i));
@@ -130,12 +128,12 @@ public final class ConnectionFilter {
   /** After it. */
   public void endSweep() {
     if (filling) {
-      SharedMemory.putInt(config, Layout.CONFIG_FILTER, spare());
+      SharedMemory.putInt(config, Layout.Config.FILTER, spare());
     }
     filling = !filling;
   }
 
   private int spare() {
-    return 1 - (config.get(JAVA_INT, Layout.CONFIG_FILTER) & 1);
+    return 1 - (config.get(JAVA_INT, Layout.Config.FILTER) & 1);
   }
 }

@@ -29,7 +29,6 @@ import org.jspecify.annotations.Nullable;
 public final class ConnectionTable {
   private static final InetAddress NOBODY = InetAddress.ofLiteral("0.0.0.0");
   private static final InetAddress NOBODY6 = InetAddress.ofLiteral("::");
-  private static final int GENERATION_MASK = 0x7f << Layout.GENERATION_SHIFT;
 
   private final MemorySegment table;
   private final MemorySegment clients;
@@ -59,7 +58,7 @@ public final class ConnectionTable {
     this.table = table;
     this.clients = clients;
     this.config = maps.config;
-    this.calls = new SipCalls(maps.map("calls"));
+    this.calls = new SipCalls(maps.map(Layout.CALLS_MAP));
     this.loads = maps.loads;
     this.changes = maps.changes;
     this.services = maps.services;
@@ -71,9 +70,9 @@ public final class ConnectionTable {
   public int timeout(long key, int state, int[] timeouts) {
     long service = service(key);
     if (ConnectionState.of(state).template()) {
-      return services.get(JAVA_INT, service + Layout.SERVICE_PERSISTENCE);
+      return services.get(JAVA_INT, service + Layout.Service.PERSISTENCE);
     }
-    int flags = services.get(JAVA_INT, service + Layout.SERVICE_FLAGS);
+    int flags = services.get(JAVA_INT, service + Layout.Service.FLAGS);
     return (flags & Layout.SERVICE_OWN_TIMES) == 0
         ? timeouts[state]
         : ownTime(service, state, timeouts[state]);
@@ -88,12 +87,12 @@ public final class ConnectionTable {
           default -> -1;
         };
     int own =
-        place < 0 ? 0 : services.get(JAVA_INT, service + Layout.SERVICE_OWN_TIME + place * 4L);
+        place < 0 ? 0 : services.get(JAVA_INT, service + Layout.Service.OWN_TIME + place * 4L);
     return own == 0 ? planes : own;
   }
 
   private static long service(long key) {
-    return (key >>> Layout.SERVICE_SHIFT & 0x7fff) * Layout.SERVICE_BYTES;
+    return (key >>> Layout.SERVICE_SHIFT & (Layout.MAX_SERVICES - 1)) * Layout.Service.SIZE;
   }
 
   /**
@@ -118,7 +117,12 @@ public final class ConnectionTable {
   }
 
   private boolean ipv6(long key) {
-    return services.get(JAVA_BYTE, service(key) + Layout.SERVICE_FAMILY) == Layout.FAMILY_IPV6;
+    return services.get(JAVA_BYTE, service(key) + Layout.Service.FAMILY) == Layout.FAMILY_IPV6;
+  }
+
+  /** Where the table of IPv6 clients has the address for the entry at this offset. */
+  public static long clientAt(long at) {
+    return at / Layout.Conn.SIZE * Layout.Address.SIZE;
   }
 
   /** {@code ::} for one whom the programs did not write down: half open, in a flood. */
@@ -126,7 +130,7 @@ public final class ConnectionTable {
     if (!ipv6(key)) {
       return AddressBytes.ofInt((int) key);
     }
-    InetAddress client = AddressBytes.read(clients, at, Layout.FAMILY_IPV6);
+    InetAddress client = AddressBytes.read(clients, clientAt(at), Layout.FAMILY_IPV6);
     return state.template()
             || AddressBytes.clientHash(client.getAddress(), AddressBytes.Secrets.of(config))
                 == (int) key
@@ -137,13 +141,13 @@ public final class ConnectionTable {
   /** The client's part of the key that the entry's template has. */
   private int templateClient(long at, long key, AddressBytes.Secrets secrets) {
     if (ipv6(key)) {
-      int bits = services.get(JAVA_BYTE, service(key) + Layout.SERVICE_CLIENT_PREFIX) & 0xff;
+      int bits = services.get(JAVA_BYTE, service(key) + Layout.Service.CLIENT_PREFIX) & 0xff;
       return AddressBytes.clientHash(
-          clients.get(JAVA_LONG, at) & prefixMask(bits),
-          clients.get(JAVA_LONG, at + Long.BYTES) & prefixMask(bits - Long.SIZE),
+          clients.get(JAVA_LONG, clientAt(at)) & prefixMask(bits),
+          clients.get(JAVA_LONG, clientAt(at) + Long.BYTES) & prefixMask(bits - Long.SIZE),
           secrets);
     }
-    return (int) key & services.get(JAVA_INT, service(key) + Layout.SERVICE_CLIENT_MASK);
+    return (int) key & services.get(JAVA_INT, service(key) + Layout.Service.CLIENT_MASK);
   }
 
   /** The first bits of eight bytes of an address, as they lie in memory. */
@@ -153,11 +157,11 @@ public final class ConnectionTable {
 
   /** The length of the table's beginning that holds all entries ({@code stages/conn_sets.h}). */
   public long bytesInUse() {
-    if (halfOpen || SharedMemory.getLong(config, Layout.CONFIG_SPILLED) != 0) {
+    if (halfOpen || SharedMemory.getLong(config, Layout.Config.SPILLED) != 0) {
       return table.byteSize();
     }
-    long lastSets = SharedMemory.getLong(config, Layout.CONFIG_SETS_IN_USE);
-    return (Math.max(lastSets >>> 32, lastSets & 0xffff_ffffL) + 1) * Layout.SET_BYTES;
+    long lastSets = SharedMemory.getLong(config, Layout.Config.SETS_IN_USE);
+    return (Math.max(lastSets >>> 32, lastSets & 0xffff_ffffL) + 1) * Layout.ConnSet.SIZE;
   }
 
   /** Every entry, as it is when the walk comes by. */
@@ -180,15 +184,15 @@ public final class ConnectionTable {
     long at = from;
     while (at < end) {
       long place = at;
-      at += Layout.CONN_BYTES;
-      long key = table.get(JAVA_LONG, place + Layout.CONN_KEY);
+      at += Layout.Conn.SIZE;
+      long key = table.get(JAVA_LONG, place + Layout.Conn.KEY);
       if (key <= 0) {
         continue;
       }
       SharedMemory.keepReadsInOrder();
-      int meta = SharedMemory.getInt(table, place + Layout.CONN_META);
-      int seen = SharedMemory.getInt(table, place + Layout.CONN_SEEN);
-      if (SharedMemory.getLong(table, place + Layout.CONN_KEY) == key
+      int meta = SharedMemory.getInt(table, place + Layout.Conn.META);
+      int seen = SharedMemory.getInt(table, place + Layout.Conn.SEEN);
+      if (SharedMemory.getLong(table, place + Layout.Conn.KEY) == key
           && !visitor.visit(entry(place, key, meta, seen))) {
         break;
       }
@@ -209,17 +213,17 @@ public final class ConnectionTable {
           real,
           state,
           seen,
-          at / Layout.CONN_BYTES,
+          at / Layout.Conn.SIZE,
           call.map(SipCalls.Call::id).orElse(""));
     }
     int port = ServiceIndex.port((int) (key >>> 32) & 0xffff);
-    long way = at / Layout.CONN_BYTES;
+    long way = at / Layout.Conn.SIZE;
     return new Entry(client(at, key, state), port, service, real, state, seen, way, null);
   }
 
   /** Whether the entry's service tells its clients apart by calls. */
   public boolean isOfCalls(long key) {
-    int flags = services.get(JAVA_INT, service(key) + Layout.SERVICE_FLAGS);
+    int flags = services.get(JAVA_INT, service(key) + Layout.Service.FLAGS);
     return (flags & Layout.SERVICE_SIP) != 0;
   }
 
@@ -250,14 +254,14 @@ public final class ConnectionTable {
     retries.beginSweep(times.second);
     dueTemplates.clear();
     quietJiffies = Integer.MAX_VALUE;
-    for (long at = nextEntry(0, bytes); at < bytes; at = nextEntry(at + Layout.CONN_BYTES, bytes)) {
-      long key = table.get(JAVA_LONG, at + Layout.CONN_KEY);
+    for (long at = nextEntry(0, bytes); at < bytes; at = nextEntry(at + Layout.Conn.SIZE, bytes)) {
+      long key = table.get(JAVA_LONG, at + Layout.Conn.KEY);
       SharedMemory.keepReadsInOrder(); // a new connection with an old one's time would be deleted
       if (key == 0 || (key > 0 && expire(at, key, times))) {
         continue;
       }
       found++;
-      stays.mark(key, at / Layout.SET_BYTES);
+      stays.mark(key, at / Layout.ConnSet.SIZE);
       if (key < 0 && !unlock(at, key)) {
         locked.put(at, key);
       }
@@ -272,16 +276,16 @@ public final class ConnectionTable {
   /** The first place from {@code from} on that is not free, or {@code end}. */
   private long nextEntry(long from, long end) {
     long at = from;
-    while (at < end && table.get(JAVA_LONG, at + Layout.CONN_KEY) == 0) {
-      at += Layout.CONN_BYTES;
+    while (at < end && table.get(JAVA_LONG, at + Layout.Conn.KEY) == 0) {
+      at += Layout.Conn.SIZE;
     }
     return at;
   }
 
   /** Deletes or counts an entry; returns whether it is gone. */
   private boolean expire(long at, long key, Times times) {
-    int meta = SharedMemory.getInt(table, at + Layout.CONN_META);
-    int seen = table.get(JAVA_INT, at + Layout.CONN_SEEN);
+    int meta = SharedMemory.getInt(table, at + Layout.Conn.META);
+    int seen = table.get(JAVA_INT, at + Layout.Conn.SEEN);
     ConnectionState state = stateOf(meta);
     ServerCounts.Counter counter = counts.counter(meta & Layout.REAL_MASK);
     // A packet of this very moment may be newer than our clock: its age is negative.
@@ -296,7 +300,7 @@ public final class ConnectionTable {
     quietJiffies = Math.clamp(steady ? (long) timeout - times.ahead - age : 0, 0, quietJiffies);
     if (state.template()) {
       if (age > timeout - times.ahead) {
-        dueTemplates.set((int) (at / Layout.CONN_BYTES));
+        dueTemplates.set((int) (at / Layout.Conn.SIZE));
       }
     } else if (age > timeout && deleteUnlessRenewed(at, key, seen)) {
       counter.expired(state);
@@ -317,7 +321,7 @@ public final class ConnectionTable {
   }
 
   private boolean isTemplate(long at) {
-    return stateOf(SharedMemory.getInt(table, at + Layout.CONN_META)).template();
+    return stateOf(SharedMemory.getInt(table, at + Layout.Conn.META)).template();
   }
 
   /** For how long after the last sweep none of its entries can become due. */
@@ -357,8 +361,8 @@ public final class ConnectionTable {
     int room = (int) Math.min(2 * entries, KeySet.BATCH);
     long bytes = bytesInUse();
     try (KeySet keys = new KeySet(room)) {
-      for (long at = 0; at < bytes; at += Layout.CONN_BYTES) {
-        long key = SharedMemory.getLong(table, at + Layout.CONN_KEY);
+      for (long at = 0; at < bytes; at += Layout.Conn.SIZE) {
+        long key = SharedMemory.getLong(table, at + Layout.Conn.KEY);
         if (key > 0
             && ipv6(key)
             && Math.floorMod(Long.hashCode(key), passes) == pass
@@ -382,8 +386,7 @@ public final class ConnectionTable {
       dueTemplates.stream()
           .limit(batch)
           .forEach(way -> {
-            long key =
-                SharedMemory.getLong(table, (long) way * Layout.CONN_BYTES + Layout.CONN_KEY);
+            long key = SharedMemory.getLong(table, (long) way * Layout.Conn.SIZE + Layout.Conn.KEY);
             boolean _ = key > 0 && connected.add(clientOfTemplate(key));
           });
       markConnected(connected, bytes);
@@ -391,7 +394,7 @@ public final class ConnectionTable {
       int way = -1;
       for (int i = 0; i < batch; i++) {
         way = dueTemplates.nextSetBit(way + 1);
-        deleted += endTemplate((long) way * Layout.CONN_BYTES, connected, times) ? 1 : 0;
+        deleted += endTemplate((long) way * Layout.Conn.SIZE, connected, times) ? 1 : 0;
       }
       dueTemplates.clear(0, way + 1);
       return deleted;
@@ -400,8 +403,8 @@ public final class ConnectionTable {
 
   private void markConnected(KeySet templates, long bytes) {
     AddressBytes.Secrets secrets = AddressBytes.Secrets.of(config);
-    for (long at = nextEntry(0, bytes); at < bytes; at = nextEntry(at + Layout.CONN_BYTES, bytes)) {
-      long key = SharedMemory.getLong(table, at + Layout.CONN_KEY);
+    for (long at = nextEntry(0, bytes); at < bytes; at = nextEntry(at + Layout.Conn.SIZE, bytes)) {
+      long key = SharedMemory.getLong(table, at + Layout.Conn.KEY);
       if (key > 0 && !isTemplate(at)) {
         templates.mark(clientOfConnection(at, key, secrets));
       }
@@ -409,7 +412,7 @@ public final class ConnectionTable {
   }
 
   boolean isPersistent(long key) {
-    return services.get(JAVA_INT, service(key) + Layout.SERVICE_PERSISTENCE) != 0;
+    return services.get(JAVA_INT, service(key) + Layout.Service.PERSISTENCE) != 0;
   }
 
   /** A connection's client and service: the same as {@link #clientOfTemplate} of its template. */
@@ -424,10 +427,10 @@ public final class ConnectionTable {
 
   /** Reads the entry again: its client may have come back since the sweep passed it. */
   private boolean endTemplate(long at, KeySet connected, Times times) {
-    long key = SharedMemory.getLong(table, at + Layout.CONN_KEY);
-    int seen = SharedMemory.getInt(table, at + Layout.CONN_SEEN);
+    long key = SharedMemory.getLong(table, at + Layout.Conn.KEY);
+    int seen = SharedMemory.getInt(table, at + Layout.Conn.SEEN);
     int age = times.now - seen;
-    int period = services.get(JAVA_INT, service(key) + Layout.SERVICE_PERSISTENCE);
+    int period = services.get(JAVA_INT, service(key) + Layout.Service.PERSISTENCE);
     if (key <= 0 || !isTemplate(at) || age <= period - times.ahead) {
       return false;
     }
@@ -439,8 +442,8 @@ public final class ConnectionTable {
   }
 
   void prolong(long at, int seen, int next) {
-    if (SharedMemory.swapInt(table, at + Layout.CONN_SEEN, seen, next)) {
-      changes.note(at / Layout.CONN_BYTES);
+    if (SharedMemory.swapInt(table, at + Layout.Conn.SEEN, seen, next)) {
+      changes.note(at / Layout.Conn.SIZE);
     }
   }
 
@@ -470,15 +473,15 @@ public final class ConnectionTable {
    */
   public int thin(int now, int minute) {
     int deleted = 0;
-    long sets = bytesInUse() / Layout.SET_BYTES;
+    long sets = bytesInUse() / Layout.ConnSet.SIZE;
     ThreadLocalRandom random = ThreadLocalRandom.current();
     for (long i = 0; i < Math.max(1, sets / 32); i++) {
-      long set = random.nextLong(sets) * Layout.SET_BYTES;
+      long set = random.nextLong(sets) * Layout.ConnSet.SIZE;
       for (int way = 0; way < Layout.WAYS; way++) {
-        long at = set + (long) way * Layout.CONN_BYTES;
-        long key = SharedMemory.getLong(table, at + Layout.CONN_KEY);
-        int meta = SharedMemory.getInt(table, at + Layout.CONN_META);
-        int idle = now - table.get(JAVA_INT, at + Layout.CONN_SEEN);
+        long at = set + (long) way * Layout.Conn.SIZE;
+        long key = SharedMemory.getLong(table, at + Layout.Conn.KEY);
+        int meta = SharedMemory.getInt(table, at + Layout.Conn.META);
+        int idle = now - table.get(JAVA_INT, at + Layout.Conn.SEEN);
         boolean goes =
             switch (ConnectionState.of(meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK)) {
               case SYN_RECV, SYNACK, TEMPLATE, SCTP_INIT1, SCTP_INIT -> true;
@@ -497,7 +500,7 @@ public final class ConnectionTable {
     if (before == null || before != key) {
       return false;
     }
-    if (SharedMemory.getLong(table, at + Layout.CONN_KEY) == key) {
+    if (SharedMemory.getLong(table, at + Layout.Conn.KEY) == key) {
       release(at);
     }
     return true;
@@ -505,14 +508,14 @@ public final class ConnectionTable {
 
   /** Deletes an entry, unless its way belongs to another server by now. */
   boolean delete(Entry entry) {
-    long at = entry.way() * Layout.CONN_BYTES;
-    long key = SharedMemory.getLong(table, at + Layout.CONN_KEY);
-    int real = SharedMemory.getInt(table, at + Layout.CONN_META) & Layout.REAL_MASK;
+    long at = entry.way() * Layout.Conn.SIZE;
+    long key = SharedMemory.getLong(table, at + Layout.Conn.KEY);
+    int real = SharedMemory.getInt(table, at + Layout.Conn.META) & Layout.REAL_MASK;
     return key > 0 && real == entry.real() && delete(at, key);
   }
 
   private boolean delete(long at, long key) {
-    if (!SharedMemory.swapLong(table, at + Layout.CONN_KEY, key, key | Layout.KEY_LOCK)) {
+    if (!SharedMemory.swapLong(table, at + Layout.Conn.KEY, key, key | Layout.KEY_LOCK)) {
       return false;
     }
     release(at);
@@ -521,11 +524,11 @@ public final class ConnectionTable {
 
   /** A packet or a peer may have renewed the entry while this thread was preempted. */
   boolean deleteUnlessRenewed(long at, long key, int seen) {
-    if (!SharedMemory.swapLong(table, at + Layout.CONN_KEY, key, key | Layout.KEY_LOCK)) {
+    if (!SharedMemory.swapLong(table, at + Layout.Conn.KEY, key, key | Layout.KEY_LOCK)) {
       return false;
     }
-    if (SharedMemory.getInt(table, at + Layout.CONN_SEEN) != seen) {
-      SharedMemory.putLong(table, at + Layout.CONN_KEY, key);
+    if (SharedMemory.getInt(table, at + Layout.Conn.SEEN) != seen) {
+      SharedMemory.putLong(table, at + Layout.Conn.KEY, key);
       return false;
     }
     release(at);
@@ -533,31 +536,31 @@ public final class ConnectionTable {
   }
 
   private void release(long at) {
-    int generation = SharedMemory.getInt(table, at + Layout.CONN_META) & GENERATION_MASK;
+    int generation = SharedMemory.getInt(table, at + Layout.Conn.META) & Layout.GENERATION_MASK;
     int meta =
         SharedMemory.exchangeInt(
-            table, at + Layout.CONN_META, generation + (1 << Layout.GENERATION_SHIFT));
+            table, at + Layout.Conn.META, generation + (1 << Layout.GENERATION_SHIFT));
     ConnectionState state = ConnectionState.of(meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK);
     if ((meta & Layout.REAL_MASK) != 0 && !state.template()) {
-      long load = (long) (meta & Layout.REAL_MASK) * Layout.LOAD_BYTES;
+      long load = (long) (meta & Layout.REAL_MASK) * Layout.Load.SIZE;
       SharedMemory.addLong(
-          loads, load + (state.active() ? Layout.LOAD_ACTIVE : Layout.LOAD_INACTIVE), -1);
+          loads, load + (state.active() ? Layout.Load.ACTIVE : Layout.Load.INACTIVE), -1);
       relieve(load);
     }
-    SharedMemory.putLong(table, at + Layout.CONN_KEY, 0);
+    SharedMemory.putLong(table, at + Layout.Conn.KEY, 0);
   }
 
   /** Overloaded no longer when there are fewer connections than the lower threshold. */
   private void relieve(long load) {
-    if (SharedMemory.getInt(loads, load + Layout.LOAD_OVERLOADED) == 0) {
+    if (SharedMemory.getInt(loads, load + Layout.Load.OVERLOADED) == 0) {
       return;
     }
     long connections =
-        SharedMemory.getLong(loads, load + Layout.LOAD_ACTIVE)
-            + SharedMemory.getLong(loads, load + Layout.LOAD_INACTIVE);
+        SharedMemory.getLong(loads, load + Layout.Load.ACTIVE)
+            + SharedMemory.getLong(loads, load + Layout.Load.INACTIVE);
     if (connections
-        < Integer.toUnsignedLong(SharedMemory.getInt(loads, load + Layout.LOAD_LOWER))) {
-      SharedMemory.putInt(loads, load + Layout.LOAD_OVERLOADED, 0);
+        < Integer.toUnsignedLong(SharedMemory.getInt(loads, load + Layout.Load.LOWER))) {
+      SharedMemory.putInt(loads, load + Layout.Load.OVERLOADED, 0);
     }
   }
 }

@@ -36,7 +36,7 @@ public final class EndedServers {
   }
 
   private boolean isEnded(int real) {
-    int flags = reals.get(JAVA_BYTE, (long) real * Layout.REAL_BYTES + Layout.REAL_FLAGS);
+    int flags = reals.get(JAVA_BYTE, (long) real * Layout.Real.SIZE + Layout.Real.FLAGS);
     return (flags & (Layout.REAL_ENDED | Layout.REAL_REMOVED)) == Layout.REAL_ENDED;
   }
 

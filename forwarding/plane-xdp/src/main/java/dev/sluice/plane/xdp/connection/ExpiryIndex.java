@@ -17,11 +17,6 @@ import java.lang.foreign.MemorySegment;
  * writes or moves entries, and no timeout changes.
  */
 public final class ExpiryIndex implements AutoCloseable {
-  /** The numbers of a flow's places, as in {@code stages/conn_sets.h}. */
-  private static final int SPILL = 2;
-
-  private static final int FORMER = 18;
-
   /** How often an entry outside its two sets is read: an update may move it there unnoticed. */
   private static final int SPILL_SECONDS = 16;
 
@@ -62,15 +57,15 @@ public final class ExpiryIndex implements AutoCloseable {
     this.main = main;
     this.filter = filter;
     table = maps.connections;
-    lastSetInUse = (int) SharedMemory.getLong(maps.config, Layout.CONFIG_SETS_IN_USE);
+    lastSetInUse = (int) SharedMemory.getLong(maps.config, Layout.Config.SETS_IN_USE);
     secrets = AddressBytes.Secrets.of(maps.config);
-    sets = (int) (table.byteSize() / Layout.SET_BYTES);
+    sets = (int) (table.byteSize() / Layout.ConnSet.SIZE);
     clients = new ConnectedClients(arena, sets * Layout.WAYS);
     counted = arena.allocate(JAVA_INT, (long) sets * Layout.WAYS);
     deadlines = arena.allocate(JAVA_INT, sets);
     blockDeadlines = new int[Math.ceilDiv(sets, BLOCK_SETS)];
     main.counts().beginSweep();
-    for (int set = (int) (main.bytesInUse() / Layout.SET_BYTES) - 1; set >= 0; set--) {
+    for (int set = (int) (main.bytesInUse() / Layout.ConnSet.SIZE) - 1; set >= 0; set--) {
       index(set, times);
     }
   }
@@ -102,7 +97,7 @@ public final class ExpiryIndex implements AutoCloseable {
     int sum = 0;
     for (int i = 0; i < count; i++) {
       long set = numbers[i];
-      sum += table.get(JAVA_INT, set * Layout.SET_BYTES);
+      sum += table.get(JAVA_INT, set * Layout.ConnSet.SIZE);
       sum += counted.getAtIndex(JAVA_INT, set * Layout.WAYS) + deadlines.getAtIndex(JAVA_INT, set);
     }
     prefetched = sum;
@@ -110,7 +105,7 @@ public final class ExpiryIndex implements AutoCloseable {
 
   private void indexSpilled(long key, Times times) {
     long hash = filter.hash(key);
-    for (int place = SPILL; place < FORMER; place++) {
+    for (int place = Layout.SPILL; place < Layout.FORMER; place++) {
       int set = setOf(hash, place);
       indexChanges(set, times);
       if (contains(set, key)) {
@@ -122,21 +117,21 @@ public final class ExpiryIndex implements AutoCloseable {
   /** Each write gives a way a new generation. The set's deadline may stay too early. */
   private void indexChanges(int set, Times times) {
     for (int way = set * Layout.WAYS; way < (set + 1) * Layout.WAYS; way++) {
-      if (field(way, Layout.CONN_META) != counted.getAtIndex(JAVA_INT, way)) {
+      if (field(way, Layout.Conn.META) != counted.getAtIndex(JAVA_INT, way)) {
         schedule(set, earlier(deadlines.getAtIndex(JAVA_INT, set), indexWay(way, times)));
       }
     }
-    readBytes += Layout.SET_BYTES;
+    readBytes += Layout.ConnSet.SIZE;
   }
 
   /** As {@code place_of} in {@code stages/conn_sets.h}. */
   private int setOf(long hash, int place) {
-    if (place < SPILL) {
-      long part = (place == 0 ? hash : ConnectionFilter.mixed(hash)) >>> ConnectionFilter.SET_SHIFT;
+    if (place < Layout.SPILL) {
+      long part = (place == 0 ? hash : ConnectionFilter.mixed(hash)) >>> Layout.SET_SHIFT;
       return (int) part & lastSetInUse;
     }
     long mixed = ConnectionFilter.mixed(ConnectionFilter.mixed(hash + place));
-    return ((int) (mixed >>> ConnectionFilter.SET_SHIFT) & (sets - 1)) | (place & 1) * (sets / 2);
+    return ((int) (mixed >>> Layout.SET_SHIFT) & (sets - 1)) | (place & 1) * (sets / 2);
   }
 
   private boolean contains(int set, long key) {
@@ -201,9 +196,9 @@ public final class ExpiryIndex implements AutoCloseable {
     if (key <= 0) {
       return;
     }
-    long at = (long) way * Layout.CONN_BYTES;
-    int seen = field(way, Layout.CONN_SEEN);
-    ConnectionState state = ConnectionTable.stateOf(field(way, Layout.CONN_META));
+    long at = (long) way * Layout.Conn.SIZE;
+    int seen = field(way, Layout.Conn.SEEN);
+    ConnectionState state = ConnectionTable.stateOf(field(way, Layout.Conn.META));
     int timeout = main.timeout(key, state.number(), times.timeouts());
     if (times.now() - seen <= timeout) {
       return;
@@ -223,7 +218,7 @@ public final class ExpiryIndex implements AutoCloseable {
       first = earlier(first, indexWay(way, times));
     }
     schedule(set, first);
-    readBytes += Layout.SET_BYTES;
+    readBytes += Layout.ConnSet.SIZE;
   }
 
   private void schedule(int set, int deadline) {
@@ -233,7 +228,7 @@ public final class ExpiryIndex implements AutoCloseable {
 
   /** Returns the way's deadline. */
   private int indexWay(int way, Times times) {
-    int meta = field(way, Layout.CONN_META); // first, so that a write in between is noticed later
+    int meta = field(way, Layout.Conn.META); // first, so that a write in between is noticed later
     long key = key(way);
     if (key < 0) {
       return deadline(0, times); // it is being written
@@ -248,9 +243,9 @@ public final class ExpiryIndex implements AutoCloseable {
     clients.set(
         way,
         main.isPersistent(key) && !state.template()
-            ? main.clientOfConnection((long) way * Layout.CONN_BYTES, key, secrets)
+            ? main.clientOfConnection((long) way * Layout.Conn.SIZE, key, secrets)
             : 0);
-    int age = times.now() - field(way, Layout.CONN_SEEN);
+    int age = times.now() - field(way, Layout.Conn.SEEN);
     long left = main.timeout(key, state.number(), times.timeouts()) + 1L - age;
     long recheck = (long) SPILL_SECONDS * times.second();
     return deadline(left > recheck && isSpilled(key, way / Layout.WAYS) ? recheck : left, times);
@@ -278,11 +273,11 @@ public final class ExpiryIndex implements AutoCloseable {
   }
 
   private long key(int way) {
-    return SharedMemory.getLong(table, (long) way * Layout.CONN_BYTES + Layout.CONN_KEY);
+    return SharedMemory.getLong(table, (long) way * Layout.Conn.SIZE + Layout.Conn.KEY);
   }
 
   private int field(int way, int offset) {
-    return SharedMemory.getInt(table, (long) way * Layout.CONN_BYTES + offset);
+    return SharedMemory.getInt(table, (long) way * Layout.Conn.SIZE + offset);
   }
 
   private static int deadline(long jiffies, Times times) {

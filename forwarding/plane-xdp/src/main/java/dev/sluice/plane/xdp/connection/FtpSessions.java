@@ -67,15 +67,15 @@ public final class FtpSessions {
   }
 
   private boolean mayBeOff(int real) {
-    return maps.reals.get(JAVA_BYTE, (long) real * Layout.REAL_BYTES + Layout.REAL_PAUSED) != 0;
+    return maps.reals.get(JAVA_BYTE, (long) real * Layout.Real.SIZE + Layout.Real.PAUSED) != 0;
   }
 
   private boolean keepsSessions(int real) {
-    long at = (long) real * Layout.REAL_BYTES;
-    long service = (long) maps.reals.get(JAVA_INT, at + Layout.REAL_SERVICE) * Layout.SERVICE_BYTES;
-    return (maps.reals.get(JAVA_BYTE, at + Layout.REAL_FLAGS) & DRAINED) == DRAINED
-        && maps.services.get(JAVA_BYTE, service + Layout.SERVICE_FTP) != 0
-        && maps.loads.get(JAVA_LONG, (long) real * Layout.LOAD_BYTES + Layout.LOAD_ACTIVE) > 0;
+    long at = (long) real * Layout.Real.SIZE;
+    long service = (long) maps.reals.get(JAVA_INT, at + Layout.Real.SERVICE) * Layout.Service.SIZE;
+    return (maps.reals.get(JAVA_BYTE, at + Layout.Real.FLAGS) & DRAINED) == DRAINED
+        && maps.services.get(JAVA_BYTE, service + Layout.Service.FTP) != 0
+        && maps.loads.get(JAVA_LONG, (long) real * Layout.Load.SIZE + Layout.Load.ACTIVE) > 0;
   }
 
   private void read(
@@ -86,14 +86,14 @@ public final class FtpSessions {
       List<Template> templates,
       int handshakesFrom) {
     AddressBytes.Secrets secrets = AddressBytes.Secrets.of(maps.config);
-    for (long at = 0, end = table.bytesInUse(); at < end; at += Layout.CONN_BYTES) {
-      long key = entries.get(JAVA_LONG, at + Layout.CONN_KEY);
-      int meta = key > 0 ? SharedMemory.getInt(entries, at + Layout.CONN_META) : 0;
+    for (long at = 0, end = table.bytesInUse(); at < end; at += Layout.Conn.SIZE) {
+      long key = entries.get(JAVA_LONG, at + Layout.Conn.KEY);
+      int meta = key > 0 ? SharedMemory.getInt(entries, at + Layout.Conn.META) : 0;
       int real = meta & Layout.REAL_MASK;
       if (!drained.get(real)) {
         continue;
       }
-      int seen = SharedMemory.getInt(entries, at + Layout.CONN_SEEN);
+      int seen = SharedMemory.getInt(entries, at + Layout.Conn.SEEN);
       ConnectionState state = ConnectionTable.stateOf(meta);
       if (state.template()) {
         templates.add(new Template(new Client(key, real), at, seen));

@@ -85,11 +85,11 @@ public final class IdleClients {
   private void followLosses(BitSet loaded, IntFunction<VirtualServer.@Nullable Key> services) {
     Map<Integer, Loss> next = new HashMap<>();
     for (int real = loaded.nextSetBit(0); real >= 0; real = loaded.nextSetBit(real + 1)) {
-      long at = (long) real * Layout.REAL_BYTES;
-      int flags = maps.reals.get(JAVA_BYTE, at + Layout.REAL_FLAGS) & LOSS;
+      long at = (long) real * Layout.Real.SIZE;
+      int flags = maps.reals.get(JAVA_BYTE, at + Layout.Real.FLAGS) & LOSS;
       boolean removed = (flags & Layout.REAL_REMOVED) != 0;
       if ((removed || flags == Layout.REAL_LOST)
-          && probes(maps.reals.get(JAVA_INT, at + Layout.REAL_SERVICE), removed, services)) {
+          && probes(maps.reals.get(JAVA_INT, at + Layout.Real.SERVICE), removed, services)) {
         Loss before = losses.get(real);
         int ticks = before == null || before.flags != flags ? 0 : before.ticks + 1;
         next.put(real, new Loss(flags, ticks));
@@ -103,7 +103,7 @@ public final class IdleClients {
 
   private boolean probes(
       int service, boolean removed, IntFunction<VirtualServer.@Nullable Key> services) {
-    long at = (long) service * Layout.SERVICE_BYTES + Layout.SERVICE_FLAGS;
+    long at = (long) service * Layout.Service.SIZE + Layout.Service.FLAGS;
     VirtualServer.Key key = services.apply(service);
     int flags = maps.services.get(JAVA_INT, at);
     return (flags & Layout.SERVICE_PROBES_IDLE) != 0

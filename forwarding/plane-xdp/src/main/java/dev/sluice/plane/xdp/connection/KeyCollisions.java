@@ -28,14 +28,14 @@ public final class KeyCollisions {
 
   /** After a sweep. */
   public void tick() {
-    int now = SharedMemory.getInt(config, Layout.CONFIG_KEY_COLLISIONS);
+    int now = SharedMemory.getInt(config, Layout.Config.KEY_COLLISIONS);
     quiet = now == before ? quiet + 1 : 0;
     before = now;
     if (now != 0 && quiet >= QUIET) {
       quiet = 0;
       if (!main.hasCollisions()) {
         // Fails if there was a new one.
-        boolean _ = SharedMemory.swapInt(config, Layout.CONFIG_KEY_COLLISIONS, now, 0);
+        boolean _ = SharedMemory.swapInt(config, Layout.Config.KEY_COLLISIONS, now, 0);
       }
     }
   }

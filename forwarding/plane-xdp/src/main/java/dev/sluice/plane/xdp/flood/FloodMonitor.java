@@ -42,7 +42,7 @@ public final class FloodMonitor {
     Set<VirtualServer.Key> before = Set.copyOf(flooded);
     flooded.clear();
     for (Service service : all) {
-      long at = (long) service.number * Layout.SERVICE_BYTES + Layout.SERVICE_HASHED;
+      long at = (long) service.number * Layout.Service.SIZE + Layout.Service.HASHED;
       int last = SharedMemory.getInt(services, at);
       int age = now - last;
       if (last != 0 && age <= calm) {

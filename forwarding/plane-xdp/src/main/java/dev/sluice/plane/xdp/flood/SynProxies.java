@@ -120,7 +120,7 @@ public final class SynProxies {
   }
 
   private boolean lacksTimestamps(Service.Real real) {
-    long at = (long) real.number * Layout.SOURCE_BYTES + Layout.SOURCE_UNSTAMPED;
+    long at = (long) real.number * Layout.Source.SIZE + Layout.Source.UNSTAMPED;
     return maps.sources.get(JAVA_BYTE, at) != 0;
   }
 

@@ -41,7 +41,7 @@ final class SynRetransmitter {
    */
   SynRetransmitter(PlaneMaps maps, int now) {
     this.maps = maps;
-    proxied = maps.map("proxied_ports").mmap();
+    proxied = maps.map(Layout.PROXIED_PORTS_MAP).mmap();
     lastTick = now;
   }
 
@@ -57,14 +57,14 @@ final class SynRetransmitter {
    * @param now jiffies
    */
   void tick(int now, int jiffiesPerSecond) {
-    int ports = (int) (proxied.byteSize() / Layout.PROXIED_PORT_BYTES);
+    int ports = (int) (proxied.byteSize() / Layout.ProxiedPort.SIZE);
     int left = MOST_PER_TICK;
     int scanned = 0;
     for (; scanned < ports && left > 0; scanned++) {
       int place = (next + scanned) & (ports - 1);
-      long at = (long) place * Layout.PROXIED_PORT_BYTES;
-      if (proxied.get(JAVA_BYTE, at + Layout.PROXIED_PORT_STATE) == Layout.PROXY_WAITING) {
-        int since = proxied.get(JAVA_INT, at + Layout.PROXIED_PORT_SINCE);
+      long at = (long) place * Layout.ProxiedPort.SIZE;
+      if (proxied.get(JAVA_BYTE, at + Layout.ProxiedPort.STATE) == Layout.PROXY_WAITING) {
+        int since = proxied.get(JAVA_INT, at + Layout.ProxiedPort.SINCE);
         if (isDue((lastTick - since) / jiffiesPerSecond, (now - since) / jiffiesPerSecond)) {
           send(place);
           left--;

@@ -41,8 +41,8 @@ public final class Redispatches {
     this.maps = maps;
     this.readings = readings;
     this.refusedProxy = refusedProxy;
-    signals = maps.map("signals").ring();
-    streaks = maps.map("streaks").mmap();
+    signals = maps.map(Layout.SIGNALS_MAP).ring();
+    streaks = maps.map(Layout.STREAKS_MAP).mmap();
     signals.drain(_ -> {}); // from the time without a daemon
   }
 
@@ -65,7 +65,7 @@ public final class Redispatches {
 
   /** Readable while there are signals. */
   public int fd() {
-    return maps.map("signals").fd();
+    return maps.map(Layout.SIGNALS_MAP).fd();
   }
 
   /** Reads the signals. The listener comes last, as it may replace the plane. */
@@ -109,7 +109,7 @@ public final class Redispatches {
   }
 
   private long takeMoved(int real) {
-    long at = (long) real * Layout.STREAK_BYTES + Layout.STREAK_MOVED;
+    long at = (long) real * Layout.Streak.SIZE + Layout.Streak.MOVED;
     return SharedMemory.getInt(streaks, at) == 0
         ? 0
         : Integer.toUnsignedLong(SharedMemory.exchangeInt(streaks, at, 0));
@@ -122,7 +122,7 @@ public final class Redispatches {
     RealKey server = names.real(real);
     VirtualServer.Key service =
         names.service(
-            maps.reals.get(JAVA_INT, (long) real * Layout.REAL_BYTES + Layout.REAL_SERVICE));
+            maps.reals.get(JAVA_INT, (long) real * Layout.Real.SIZE + Layout.Real.SERVICE));
     return server == null || service == null
         ? Optional.empty()
         : Optional.of(of.apply(service, server));

@@ -8,6 +8,7 @@ import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.lvs.ServerChoice;
 import dev.sluice.lvs.ServerChoice.Reason;
 import dev.sluice.lvs.connection.ConnectionState;
+import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import dev.sluice.plane.xdp.service.LocalAddresses;
@@ -26,18 +27,6 @@ import java.util.concurrent.ThreadLocalRandom;
  * the kernel's test-run. It is loaded with the first question.
  */
 public final class ServerQuestion {
-  /** The answer, as {@code struct server_answer} has it. */
-  private static final int VERDICT = 0;
-
-  private static final int SERVICE = 4;
-  private static final int REAL = 8;
-  private static final int CHOOSER = 16;
-  private static final int STATE = 20;
-  private static final int AGE = 24;
-
-  private static final int BY_CONNECTION = 1;
-  private static final int BY_TEMPLATE = 2;
-
   private static final int FRAME_AT_MOST = 128;
   private static final byte HOPS = 64;
   private static final byte SYN = 2;
@@ -101,9 +90,9 @@ public final class ServerQuestion {
 
   private ServerChoice read(MemorySegment answer, TableReader readings, TableReader.Clock clock) {
     TableReader.Names names = readings.names();
-    int service = answer.get(JAVA_INT, SERVICE);
-    int real = answer.get(JAVA_INT, REAL);
-    Verdict verdict = Verdict.of(answer.get(JAVA_INT, VERDICT));
+    int service = answer.get(JAVA_INT, Layout.ServerAnswer.SERVICE);
+    int real = answer.get(JAVA_INT, Layout.ServerAnswer.REAL);
+    Verdict verdict = Verdict.of(answer.get(JAVA_INT, Layout.ServerAnswer.VERDICT));
     return new ServerChoice(
         verdict.label(),
         names.service(service),
@@ -122,12 +111,12 @@ public final class ServerQuestion {
 
   private static Reason reason(
       MemorySegment answer, int service, TableReader readings, TableReader.Clock clock) {
-    ConnectionState state = ConnectionState.of(answer.get(JAVA_INT, STATE));
-    long left = readings.left(service, state, answer.get(JAVA_INT, AGE), clock);
+    ConnectionState state = ConnectionState.of(answer.get(JAVA_INT, Layout.ServerAnswer.STATE));
+    long left = readings.left(service, state, answer.get(JAVA_INT, Layout.ServerAnswer.AGE), clock);
     long seconds = Math.max(0, left / clock.jiffiesPerSecond());
-    return switch (answer.get(JAVA_INT, CHOOSER)) {
-      case BY_CONNECTION -> new Reason.Connection(state.shown(), seconds);
-      case BY_TEMPLATE -> new Reason.Persistence(seconds);
+    return switch (answer.get(JAVA_INT, Layout.ServerAnswer.CHOOSER)) {
+      case Layout.CHOSEN_BY_CONNECTION -> new Reason.Connection(state.shown(), seconds);
+      case Layout.CHOSEN_BY_TEMPLATE -> new Reason.Persistence(seconds);
       default -> new Reason.Scheduled();
     };
   }

@@ -198,7 +198,7 @@ public final class TableReader {
     long period =
         state.template()
             ? services.get(
-                JAVA_INT, (long) service * Layout.SERVICE_BYTES + Layout.SERVICE_PERSISTENCE)
+                JAVA_INT, (long) service * Layout.Service.SIZE + Layout.Service.PERSISTENCE)
             : main.timeout((long) service << Layout.SERVICE_SHIFT, state.number(), clock.timeouts);
     return period - age;
   }

@@ -48,8 +48,8 @@ public final class Tracer {
    * @param programs turns tracing on and off in them
    */
   public Tracer(PlaneMaps maps, Consumer<Boolean> programs) {
-    traceFilter = maps.map("watches").mmap();
-    records = maps.map("sights").mmap();
+    traceFilter = maps.map(Layout.WATCHES_MAP).mmap();
+    records = maps.map(Layout.SIGHTS_MAP).mmap();
     this.programs = programs;
   }
 
@@ -62,7 +62,7 @@ public final class Tracer {
   public Trace trace(Filter wanted, int after, TableReader.Names names) {
     asked.put(wanted, System.nanoTime());
     choose();
-    int newest = SharedMemory.getInt(traceFilter, Layout.TRACE_FILTER_SEEN);
+    int newest = SharedMemory.getInt(traceFilter, Layout.TraceFilter.SEEN);
     if (after < 0) {
       return new Trace(newest, List.of(), 0);
     }
@@ -71,7 +71,7 @@ public final class Tracer {
     int last = from;
     int read = 0;
     for (int n = Math.max(from, newest - Layout.TRACE_RECORDS) + 1; n <= newest; n++) {
-      long at = (long) ((n - 1) % Layout.TRACE_RECORDS) * Layout.TRACE_RECORD_BYTES;
+      long at = (long) ((n - 1) % Layout.TRACE_RECORDS) * Layout.TraceRecord.SIZE;
       if (holds(at, n)) {
         Trace.Packet packet = read(at, names, wanted.frames());
         SharedMemory.keepReadsInOrder();
@@ -89,7 +89,7 @@ public final class Tracer {
 
   /** False: the packet was overwritten meanwhile, or is not yet written. */
   private boolean holds(long at, int number) {
-    return SharedMemory.getInt(records, at + Layout.TRACE_RECORD_NUMBER) == number;
+    return SharedMemory.getInt(records, at + Layout.TraceRecord.NUMBER) == number;
   }
 
   /** Now and then: ends what nobody reads any more. */
@@ -120,56 +120,56 @@ public final class Tracer {
 
   private void write(Filter wanted) {
     Prefix host = wanted.host();
-    for (int i = 0; i < Layout.ADDRESS_BYTES; i++) {
+    for (int i = 0; i < Layout.Address.SIZE; i++) {
       byte[] address = host == null ? new byte[0] : host.address().getAddress();
       int bits = host == null ? 0 : Math.clamp(host.bits() - i * 8L, 0, 8);
       traceFilter.set(
-          JAVA_BYTE, Layout.TRACE_FILTER_ADDRESS + i, i < address.length ? address[i] : 0);
-      traceFilter.set(JAVA_BYTE, Layout.TRACE_FILTER_MASK + i, (byte) (0xff00 >> bits));
+          JAVA_BYTE, Layout.TraceFilter.ADDRESS + i, i < address.length ? address[i] : 0);
+      traceFilter.set(JAVA_BYTE, Layout.TraceFilter.MASK + i, (byte) (0xff00 >> bits));
     }
-    traceFilter.set(JAVA_SHORT, Layout.TRACE_FILTER_PORT, (short) ServiceIndex.port(wanted.port()));
+    traceFilter.set(JAVA_SHORT, Layout.TraceFilter.PORT, (short) ServiceIndex.port(wanted.port()));
     traceFilter.set(
         JAVA_BYTE,
-        Layout.TRACE_FILTER_FAMILY,
+        Layout.TraceFilter.FAMILY,
         (byte) (host == null ? 0 : AddressBytes.family(host.address())));
-    traceFilter.set(JAVA_BYTE, Layout.TRACE_FILTER_FRAMES, (byte) (wanted.frames() ? 1 : 0));
+    traceFilter.set(JAVA_BYTE, Layout.TraceFilter.FRAMES, (byte) (wanted.frames() ? 1 : 0));
   }
 
   private Trace.Packet read(long at, TableReader.Names names, boolean withFrame) {
-    int family = records.get(JAVA_BYTE, at + Layout.TRACE_RECORD_FAMILY);
+    int family = records.get(JAVA_BYTE, at + Layout.TraceRecord.FAMILY);
     return new Trace.Packet(
-        AddressBytes.read(records, at + Layout.TRACE_RECORD_SOURCE, family),
-        port(at + Layout.TRACE_RECORD_SOURCE_PORT),
-        AddressBytes.read(records, at + Layout.TRACE_RECORD_DESTINATION, family),
-        port(at + Layout.TRACE_RECORD_DESTINATION_PORT),
-        records.get(JAVA_BYTE, at + Layout.TRACE_RECORD_PROTOCOL) & 0xff,
-        records.get(JAVA_INT, at + Layout.TRACE_RECORD_LENGTH),
-        records.get(JAVA_INT, at + Layout.TRACE_RECORD_IFINDEX),
+        AddressBytes.read(records, at + Layout.TraceRecord.SOURCE, family),
+        port(at + Layout.TraceRecord.SOURCE_PORT),
+        AddressBytes.read(records, at + Layout.TraceRecord.DESTINATION, family),
+        port(at + Layout.TraceRecord.DESTINATION_PORT),
+        records.get(JAVA_BYTE, at + Layout.TraceRecord.PROTOCOL) & 0xff,
+        records.get(JAVA_INT, at + Layout.TraceRecord.BYTES),
+        records.get(JAVA_INT, at + Layout.TraceRecord.IFINDEX),
         verdict(at),
-        names.service(records.get(JAVA_INT, at + Layout.TRACE_RECORD_SERVICE)),
-        names.real(records.get(JAVA_INT, at + Layout.TRACE_RECORD_REAL)),
-        records.get(JAVA_LONG, at + Layout.TRACE_RECORD_NANOS),
+        names.service(records.get(JAVA_INT, at + Layout.TraceRecord.SERVICE)),
+        names.real(records.get(JAVA_INT, at + Layout.TraceRecord.REAL)),
+        records.get(JAVA_LONG, at + Layout.TraceRecord.NANOS),
         withFrame ? frame(at) : null);
   }
 
   /** A SYN that has moved is counted like any other, so only the trace has a word for it. */
   private String verdict(long at) {
-    Verdict verdict = Verdict.of(records.get(JAVA_BYTE, at + Layout.TRACE_RECORD_VERDICT));
-    boolean moved = records.get(JAVA_INT, at + Layout.TRACE_RECORD_MOVED) != 0;
+    Verdict verdict = Verdict.of(records.get(JAVA_BYTE, at + Layout.TraceRecord.VERDICT));
+    boolean moved = records.get(JAVA_INT, at + Layout.TraceRecord.MOVED) != 0;
     return moved && verdict.action() != Verdict.Action.DROP ? "redispatched" : verdict.label();
   }
 
   private Trace.@Nullable Frame frame(long at) {
     // A record that is being overwritten may hold any number.
     int captured =
-        Math.clamp(records.get(JAVA_INT, at + Layout.TRACE_RECORD_CAPTURED), 0, Layout.TRACE_FRAME);
+        Math.clamp(records.get(JAVA_INT, at + Layout.TraceRecord.CAPTURED), 0, Layout.TRACE_FRAME);
     if (captured == 0) {
       return null;
     }
-    byte[] bytes = records.asSlice(at + Layout.TRACE_RECORD_FRAME, captured).toArray(JAVA_BYTE);
+    byte[] bytes = records.asSlice(at + Layout.TraceRecord.FRAME, captured).toArray(JAVA_BYTE);
     return new Trace.Frame(
         ByteBuffer.wrap(bytes).asReadOnlyBuffer(),
-        records.get(JAVA_INT, at + Layout.TRACE_RECORD_FRAME_BYTES));
+        records.get(JAVA_INT, at + Layout.TraceRecord.FRAME_BYTES));
   }
 
   private int port(long at) {

@@ -42,10 +42,10 @@ public final class AccessLists {
 
   private void readLeft() {
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment key = arena.allocate(Layout.ACCESS_KEY_BYTES, Integer.BYTES);
+      MemorySegment key = arena.allocate(Layout.AccessKey.SIZE, Integer.BYTES);
       boolean found = trie.anyKey(key);
       while (found) {
-        left.computeIfAbsent(key.get(JAVA_INT, Layout.ACCESS_KEY_SERVICE), _ -> new ArrayList<>())
+        left.computeIfAbsent(key.get(JAVA_INT, Layout.AccessKey.SERVICE), _ -> new ArrayList<>())
             .add(key.toArray(JAVA_BYTE));
         found = trie.nextKey(key);
       }
@@ -107,7 +107,7 @@ public final class AccessLists {
     wanted.forEach(p -> kept.add(ByteBuffer.wrap(key(arena, service, p).toArray(JAVA_BYTE))));
     for (byte[] key : keys) {
       if (!kept.contains(ByteBuffer.wrap(key))) {
-        MemorySegment old = arena.allocate(Layout.ACCESS_KEY_BYTES, Integer.BYTES);
+        MemorySegment old = arena.allocate(Layout.AccessKey.SIZE, Integer.BYTES);
         boolean _ = trie.delete(old.copyFrom(MemorySegment.ofArray(key)));
       }
     }
@@ -125,11 +125,11 @@ public final class AccessLists {
   }
 
   private static MemorySegment key(Arena arena, int service, Prefix prefix) {
-    MemorySegment key = arena.allocate(Layout.ACCESS_KEY_BYTES, Integer.BYTES);
-    key.set(JAVA_INT, Layout.ACCESS_KEY_BITS, Integer.SIZE + prefix.bits());
-    key.set(JAVA_INT, Layout.ACCESS_KEY_SERVICE, service);
+    MemorySegment key = arena.allocate(Layout.AccessKey.SIZE, Integer.BYTES);
+    key.set(JAVA_INT, Layout.AccessKey.BITS, Integer.SIZE + prefix.bits());
+    key.set(JAVA_INT, Layout.AccessKey.SERVICE, service);
     byte[] address = prefix.address().getAddress();
-    MemorySegment.copy(address, 0, key, JAVA_BYTE, Layout.ACCESS_KEY_ADDRESS, address.length);
+    MemorySegment.copy(address, 0, key, JAVA_BYTE, Layout.AccessKey.ADDRESS, address.length);
     return key;
   }
 }

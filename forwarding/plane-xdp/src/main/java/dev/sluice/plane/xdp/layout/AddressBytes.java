@@ -15,13 +15,10 @@ import java.nio.ByteOrder;
  * the first four.
  */
 public final class AddressBytes {
-  public static final long SERVICE_HASH = 0x9e3779b97f4a7c15L;
-  public static final long OTHER_HASH = 0xd6e8feb86659fd93L;
-
   /** Secret odd factors of the client hashes. */
   public record Secrets(long flow, long first, long second) {
     public static Secrets of(MemorySegment config) {
-      return of(config, Layout.CONFIG_FACTORS);
+      return of(config, Layout.Config.FACTOR);
     }
 
     /** Reads the secrets at another offset. */
@@ -42,7 +39,7 @@ public final class AddressBytes {
 
   /** Fills the 16 bytes there. */
   public static void write(MemorySegment at, long offset, InetAddress address) {
-    MemorySegment field = at.asSlice(offset, Layout.ADDRESS_BYTES).fill((byte) 0);
+    MemorySegment field = at.asSlice(offset, Layout.Address.SIZE).fill((byte) 0);
     byte[] bytes = address.getAddress();
     MemorySegment.copy(bytes, 0, field, JAVA_BYTE, 0, bytes.length);
   }
@@ -95,7 +92,7 @@ public final class AddressBytes {
   /** An IPv6 address in the key of a service or server: {@code address_hash} of endpoint.h. */
   public static int endpointHash(byte[] address) {
     ByteBuffer words = words(address);
-    long sum = words.getLong() * OTHER_HASH + words.getLong() * SERVICE_HASH;
+    long sum = words.getLong() * Layout.OTHER_HASH + words.getLong() * Layout.SERVICE_HASH;
     return (int) (sum >>> 32);
   }
 
@@ -116,7 +113,7 @@ public final class AddressBytes {
    * @param endpoint the service's key
    */
   public static long flowHash(long key, long endpoint, Secrets secrets) {
-    return (key & 0xffff_ffff_ffffL) * secrets.flow() + endpoint * SERVICE_HASH;
+    return (key & 0xffff_ffff_ffffL) * secrets.flow() + endpoint * Layout.SERVICE_HASH;
   }
 
   /** An address with all but its first bits set to 0. */

@@ -30,7 +30,7 @@ public final class KernelTables {
    * @param sizes their entries by name
    */
   public static boolean canBeWhole(Map<String, Integer> sizes) {
-    for (Layout.MapShape shape : Layout.MAPS) {
+    for (MapShape shape : Layout.MAPS) {
       long bytes = (long) sizes.getOrDefault(shape.name(), 0) * shape.valueSize();
       if (shape.table() && bytes > MOST_BYTES) {
         return false;
@@ -53,7 +53,7 @@ public final class KernelTables {
   /** Whether each table of a running plane is one value. */
   public static boolean areWhole(Map<String, BpfMap> maps) {
     return Layout.MAPS.stream()
-        .filter(Layout.MapShape::table)
+        .filter(MapShape::table)
         .allMatch(shape -> {
           BpfMap map = maps.get(shape.name());
           return map != null && shape.isWhole(map.info());
@@ -68,7 +68,7 @@ public final class KernelTables {
   public static Map<String, BpfMap> create(Map<String, Integer> sizes) {
     Map<String, BpfMap> tables = new HashMap<>();
     try {
-      for (Layout.MapShape shape : Layout.MAPS) {
+      for (MapShape shape : Layout.MAPS) {
         Integer entries = sizes.get(shape.name());
         if (shape.table() && entries != null) {
           tables.put(

@@ -35,7 +35,7 @@ public final class ServiceIndex {
   private final IntFunction<InetAddress> addressOf;
 
   /** The one that was read last: only we write to it. */
-  private final long[] bucket = new long[Layout.BUCKET_BYTES / Long.BYTES];
+  private final long[] bucket = new long[Layout.ServiceBucket.SIZE / Long.BYTES];
 
   /**
    * An address, port and protocol to look up.
@@ -80,7 +80,7 @@ public final class ServiceIndex {
   public ServiceIndex(MemorySegment table, IntFunction<InetAddress> addressOf) {
     this.table = table;
     this.addressOf = addressOf;
-    this.mask = (int) (table.byteSize() / Layout.BUCKET_BYTES) - 1;
+    this.mask = (int) (table.byteSize() / Layout.ServiceBucket.SIZE) - 1;
   }
 
   /** Buckets for so many services: at most a quarter full, so that two candidates suffice. */
@@ -121,15 +121,15 @@ public final class ServiceIndex {
 
   /** The hash function of stages/endpoint.h: the upper half of a product. */
   public static long hash(long key) {
-    return key * AddressBytes.SERVICE_HASH;
+    return key * Layout.SERVICE_HASH;
   }
 
   private long first(long hash) {
-    return (long) ((int) (hash >>> 48) & mask) * Layout.BUCKET_BYTES;
+    return (long) ((int) (hash >>> 48) & mask) * Layout.ServiceBucket.SIZE;
   }
 
   private long second(long hash) {
-    return (long) ((int) (hash >>> 32) & mask) * Layout.BUCKET_BYTES;
+    return (long) ((int) (hash >>> 32) & mask) * Layout.ServiceBucket.SIZE;
   }
 
   /**
@@ -165,7 +165,7 @@ public final class ServiceIndex {
     read(at);
     for (int i = 0; i < Layout.WAYS; i++) {
       if (key(i) == 0) {
-        return at + (long) i * Layout.WAY_BYTES;
+        return at + (long) i * Layout.ServiceWay.SIZE;
       }
     }
     return -1;
@@ -177,17 +177,17 @@ public final class ServiceIndex {
 
   /** The key of a way in the bucket that was read. */
   private long key(int way) {
-    return bucket[(way * Layout.WAY_BYTES + Layout.WAY_KEY) / Long.BYTES];
+    return bucket[(way * Layout.ServiceWay.SIZE + Layout.ServiceWay.KEY) / Long.BYTES];
   }
 
   private int service(int way) {
-    return (int) bucket[(way * Layout.WAY_BYTES + Layout.WAY_SERVICE) / Long.BYTES];
+    return (int) bucket[(way * Layout.ServiceWay.SIZE + Layout.ServiceWay.SERVICE) / Long.BYTES];
   }
 
   private void write(long way, long key, int service, int fullNat) {
-    SharedMemory.putInt(table, way + Layout.WAY_FULL_NAT, fullNat);
-    SharedMemory.putInt(table, way + Layout.WAY_SERVICE, service);
-    SharedMemory.putLong(table, way + Layout.WAY_KEY, key);
+    SharedMemory.putInt(table, way + Layout.ServiceWay.FULL_NAT, fullNat);
+    SharedMemory.putInt(table, way + Layout.ServiceWay.SERVICE, service);
+    SharedMemory.putLong(table, way + Layout.ServiceWay.KEY, key);
   }
 
   /** An entry that can move to its other bucket, and so make place for the one before it. */
@@ -205,8 +205,8 @@ public final class ServiceIndex {
     }
     while (!moves.isEmpty()) {
       Move move = moves.remove();
-      long hash = hash(table.get(ValueLayout.JAVA_LONG, move.way + Layout.WAY_KEY));
-      long here = move.way - move.way % Layout.BUCKET_BYTES;
+      long hash = hash(table.get(ValueLayout.JAVA_LONG, move.way + Layout.ServiceWay.KEY));
+      long here = move.way - move.way % Layout.ServiceBucket.SIZE;
       long other = here == first(hash) ? second(hash) : first(hash);
       long free = freeWay(other);
       if (free >= 0) {
@@ -220,7 +220,7 @@ public final class ServiceIndex {
   private static void offer(Deque<Move> moves, Set<Long> seen, long bucket, @Nullable Move before) {
     if (seen.add(bucket)) {
       for (int i = 0; i < Layout.WAYS; i++) {
-        moves.add(new Move(bucket + (long) i * Layout.WAY_BYTES, before));
+        moves.add(new Move(bucket + (long) i * Layout.ServiceWay.SIZE, before));
       }
     }
   }
@@ -232,12 +232,12 @@ public final class ServiceIndex {
       long way = move.way;
       write(
           to,
-          table.get(ValueLayout.JAVA_LONG, way + Layout.WAY_KEY),
-          table.get(ValueLayout.JAVA_INT, way + Layout.WAY_SERVICE),
-          table.get(ValueLayout.JAVA_INT, way + Layout.WAY_FULL_NAT));
+          table.get(ValueLayout.JAVA_LONG, way + Layout.ServiceWay.KEY),
+          table.get(ValueLayout.JAVA_INT, way + Layout.ServiceWay.SERVICE),
+          table.get(ValueLayout.JAVA_INT, way + Layout.ServiceWay.FULL_NAT));
       // A program that looked into the other bucket before the copy came must still find this one.
       SharedMemory.letProgramsPass();
-      SharedMemory.putLong(table, way + Layout.WAY_KEY, 0);
+      SharedMemory.putLong(table, way + Layout.ServiceWay.KEY, 0);
       to = way;
     }
     return to;
@@ -247,7 +247,7 @@ public final class ServiceIndex {
   public void fullNat(Endpoint endpoint, boolean has) {
     long way = find(endpoint);
     if (way >= 0) {
-      SharedMemory.putInt(table, way + Layout.WAY_FULL_NAT, has ? 1 : 0);
+      SharedMemory.putInt(table, way + Layout.ServiceWay.FULL_NAT, has ? 1 : 0);
     }
   }
 
@@ -255,7 +255,7 @@ public final class ServiceIndex {
   public void remove(Endpoint endpoint) {
     long way = find(endpoint);
     if (way >= 0) {
-      SharedMemory.putLong(table, way + Layout.WAY_KEY, 0);
+      SharedMemory.putLong(table, way + Layout.ServiceWay.KEY, 0);
     }
   }
 
@@ -267,12 +267,12 @@ public final class ServiceIndex {
 
   /** The number at a place that {@link #find} answered, before any other change. */
   public int get(long place) {
-    return table.get(ValueLayout.JAVA_INT, place + Layout.WAY_SERVICE);
+    return table.get(ValueLayout.JAVA_INT, place + Layout.ServiceWay.SERVICE);
   }
 
   /** Changes the number there. */
   public void replace(long place, int number) {
-    SharedMemory.putInt(table, place + Layout.WAY_SERVICE, number);
+    SharedMemory.putInt(table, place + Layout.ServiceWay.SERVICE, number);
   }
 
   /** The place of this key; negative: it has none. */
@@ -288,7 +288,7 @@ public final class ServiceIndex {
     for (int i = 0; i < Layout.WAYS; i++) {
       if (key(i) == key
           && ((key & Layout.WAY_IPV6) == 0 || addressOf.apply(service(i)).equals(address))) {
-        return at + (long) i * Layout.WAY_BYTES;
+        return at + (long) i * Layout.ServiceWay.SIZE;
       }
     }
     return -1;

@@ -37,7 +37,7 @@ public final class ServiceRecords {
   }
 
   private static long line(int service) {
-    return (long) service * Layout.SERVICE_BYTES;
+    return (long) service * Layout.Service.SIZE;
   }
 
   public int limit() {
@@ -52,7 +52,7 @@ public final class ServiceRecords {
   public int allocate(VirtualServer.Key key) {
     int service = used.nextClearBit(1);
     used.set(service);
-    services.asSlice(line(service), Layout.SERVICE_BYTES).fill((byte) 0);
+    services.asSlice(line(service), Layout.Service.SIZE).fill((byte) 0);
     name(service, key);
     return service;
   }
@@ -69,47 +69,47 @@ public final class ServiceRecords {
 
   private void name(int service, VirtualServer.Key key) {
     long at = line(service);
-    services.set(JAVA_LONG, at + Layout.SERVICE_KEY, ServiceIndex.key(key));
+    services.set(JAVA_LONG, at + Layout.Service.KEY, ServiceIndex.key(key));
     if (key.mark() != 0) {
-      services.set(JAVA_INT, at + Layout.SERVICE_MARK, (int) key.mark());
+      services.set(JAVA_INT, at + Layout.Service.MARK, (int) key.mark());
       services.set(
           JAVA_BYTE,
-          at + Layout.SERVICE_FAMILY,
+          at + Layout.Service.FAMILY,
           (byte) (key.ipv6() ? Layout.FAMILY_IPV6 : Layout.FAMILY_IPV4));
       return;
     }
-    AddressBytes.write(services, at + Layout.SERVICE_ADDRESS, key.address());
-    services.set(JAVA_BYTE, at + Layout.SERVICE_FAMILY, (byte) AddressBytes.family(key.address()));
-    services.set(JAVA_BYTE, at + Layout.SERVICE_PROTOCOL, (byte) key.protocol().number());
-    services.set(JAVA_SHORT, at + Layout.SERVICE_PORT, (short) ServiceIndex.port(key.port()));
+    AddressBytes.write(services, at + Layout.Service.ADDRESS, key.address());
+    services.set(JAVA_BYTE, at + Layout.Service.FAMILY, (byte) AddressBytes.family(key.address()));
+    services.set(JAVA_BYTE, at + Layout.Service.PROTOCOL, (byte) key.protocol().number());
+    services.set(JAVA_SHORT, at + Layout.Service.PORT, (short) ServiceIndex.port(key.port()));
   }
 
   /** The service's key. */
   public VirtualServer.Key key(int service) {
     long at = line(service);
-    long key = services.get(JAVA_LONG, at + Layout.SERVICE_KEY);
-    if (services.get(JAVA_INT, at + Layout.SERVICE_MARK) != 0) {
+    long key = services.get(JAVA_LONG, at + Layout.Service.KEY);
+    if (services.get(JAVA_INT, at + Layout.Service.MARK) != 0) {
       return VirtualServer.Key.ofMark(key & 0xffffffffL, (key & ServiceIndex.MARK6) == 0 ? 4 : 6);
     }
-    int protocol = services.get(JAVA_BYTE, at + Layout.SERVICE_PROTOCOL) & 0xff;
+    int protocol = services.get(JAVA_BYTE, at + Layout.Service.PROTOCOL) & 0xff;
     return new VirtualServer.Key(
         address(service),
-        ServiceIndex.port(services.get(JAVA_SHORT, at + Layout.SERVICE_PORT) & 0xffff),
+        ServiceIndex.port(services.get(JAVA_SHORT, at + Layout.Service.PORT) & 0xffff),
         Protocol.of(protocol));
   }
 
   public InetAddress address(int service) {
     long at = line(service);
-    int family = services.get(JAVA_BYTE, at + Layout.SERVICE_FAMILY);
-    return AddressBytes.read(services, at + Layout.SERVICE_ADDRESS, family);
+    int family = services.get(JAVA_BYTE, at + Layout.Service.FAMILY);
+    return AddressBytes.read(services, at + Layout.Service.ADDRESS, family);
   }
 
   public int flags(int service) {
-    return services.get(JAVA_INT, line(service) + Layout.SERVICE_FLAGS);
+    return services.get(JAVA_INT, line(service) + Layout.Service.FLAGS);
   }
 
   private void flags(int service, int flags) {
-    SharedMemory.putInt(services, line(service) + Layout.SERVICE_FLAGS, flags);
+    SharedMemory.putInt(services, line(service) + Layout.Service.FLAGS, flags);
   }
 
   /** Marks the service as removed: its packets pass, and its record stays for its connections. */
@@ -119,9 +119,9 @@ public final class ServiceRecords {
 
   /** Makes lblc and lblcr forget their destinations. */
   public void newEpoch(int service, int now) {
-    SharedMemory.putInt(services, line(service) + Layout.SERVICE_BEGUN, now);
+    SharedMemory.putInt(services, line(service) + Layout.Service.BEGUN, now);
     SharedMemory.putInt(
-        services, line(service) + Layout.SERVICE_EPOCH, ThreadLocalRandom.current().nextInt());
+        services, line(service) + Layout.Service.EPOCH, ThreadLocalRandom.current().nextInt());
   }
 
   public void persistence(int service, Persistence persistence) {
@@ -129,10 +129,10 @@ public final class ServiceRecords {
     int bits = persistence.clientPrefix();
     int mask = bits == 0 ? 0 : -1 << (32 - Math.min(32, bits));
     long at = line(service);
-    services.set(JAVA_BYTE, at + Layout.SERVICE_CLIENT_PREFIX, (byte) bits);
-    SharedMemory.putInt(services, at + Layout.SERVICE_CLIENT_MASK, Integer.reverseBytes(mask));
+    services.set(JAVA_BYTE, at + Layout.Service.CLIENT_PREFIX, (byte) bits);
+    SharedMemory.putInt(services, at + Layout.Service.CLIENT_MASK, Integer.reverseBytes(mask));
     SharedMemory.putInt(
-        services, at + Layout.SERVICE_PERSISTENCE, (int) Math.min(Integer.MAX_VALUE / 2, jiffies));
+        services, at + Layout.Service.PERSISTENCE, (int) Math.min(Integer.MAX_VALUE / 2, jiffies));
   }
 
   /** Writes the features; the service no longer counts as removed. */
@@ -142,9 +142,9 @@ public final class ServiceRecords {
     int[] seconds = {own.tcp(), own.tcpFin(), own.udp()};
     for (int i = 0; i < seconds.length; i++) {
       SharedMemory.putInt(
-          services, at + Layout.SERVICE_OWN_TIME + i * 4L, seconds[i] * jiffiesPerSecond);
+          services, at + Layout.Service.OWN_TIME + i * 4L, seconds[i] * jiffiesPerSecond);
     }
-    SharedMemory.putInt(services, at + Layout.SERVICE_GUARD, features.newConnections());
+    SharedMemory.putInt(services, at + Layout.Service.GUARD, features.newConnections());
     // A SYN proxy that is on stays so, also for another daemon, until the flood is over.
     boolean calm = features.synProxy().above() > 0 && !isProxying(service);
     flags(service, flags(features) | (calm ? Layout.SERVICE_CALM : 0));
@@ -169,7 +169,7 @@ public final class ServiceRecords {
 
   /** With a SYN proxy: SYNs less completed handshakes. Only differences mean something. */
   public int halfOpen(int service) {
-    return SharedMemory.getInt(services, line(service) + Layout.SERVICE_HALF_OPEN);
+    return SharedMemory.getInt(services, line(service) + Layout.Service.HALF_OPEN);
   }
 
   private static int flags(Features features) {

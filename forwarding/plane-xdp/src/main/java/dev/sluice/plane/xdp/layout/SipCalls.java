@@ -33,15 +33,15 @@ public final class SipCalls {
   public Optional<Call> of(long template, int family) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment key = arena.allocateFrom(JAVA_LONG, template);
-      MemorySegment value = arena.allocate(Layout.CALL_BYTES, Long.BYTES);
+      MemorySegment value = arena.allocate(Layout.Call.SIZE, Long.BYTES);
       if (!map.lookup(key, value)) {
         return Optional.empty();
       }
-      int bytes = Math.clamp(value.get(JAVA_INT, Layout.CALL_ID_BYTES), 0, Layout.CALL_ID_MOST);
-      byte[] id = value.asSlice(Layout.CALL_ID, bytes).toArray(JAVA_BYTE);
+      int bytes = Math.clamp(value.get(JAVA_INT, Layout.Call.BYTES), 0, Layout.CALL_BYTES);
+      byte[] id = value.asSlice(Layout.Call.ID, bytes).toArray(JAVA_BYTE);
       return Optional.of(
           new Call(
-              AddressBytes.read(value, Layout.CALL_CLIENT, family),
+              AddressBytes.read(value, Layout.Call.CLIENT, family),
               new String(id, StandardCharsets.US_ASCII)));
     }
   }
@@ -54,14 +54,14 @@ public final class SipCalls {
    */
   public void put(long template, long client, long clientRest, String id) {
     byte[] text = id.getBytes(StandardCharsets.US_ASCII);
-    int bytes = Math.min(text.length, Layout.CALL_ID_MOST);
+    int bytes = Math.min(text.length, Layout.CALL_BYTES);
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment key = arena.allocateFrom(JAVA_LONG, template);
-      MemorySegment value = arena.allocate(Layout.CALL_BYTES, Long.BYTES);
-      value.set(JAVA_LONG, Layout.CALL_CLIENT, client);
-      value.set(JAVA_LONG, Layout.CALL_CLIENT + Long.BYTES, clientRest);
-      value.set(JAVA_INT, Layout.CALL_ID_BYTES, bytes);
-      MemorySegment.copy(text, 0, value, JAVA_BYTE, Layout.CALL_ID, bytes);
+      MemorySegment value = arena.allocate(Layout.Call.SIZE, Long.BYTES);
+      value.set(JAVA_LONG, Layout.Call.CLIENT, client);
+      value.set(JAVA_LONG, Layout.Call.CLIENT + Long.BYTES, clientRest);
+      value.set(JAVA_INT, Layout.Call.BYTES, bytes);
+      MemorySegment.copy(text, 0, value, JAVA_BYTE, Layout.Call.ID, bytes);
       map.update(key, value);
     }
   }
@@ -72,9 +72,9 @@ public final class SipCalls {
     for (byte letter : id.getBytes(StandardCharsets.US_ASCII)) {
       hash = (hash ^ letter) * 0x100000001b3L;
     }
-    hash *= AddressBytes.SERVICE_HASH;
+    hash *= Layout.SERVICE_HASH;
     hash ^= hash >>> 32;
-    hash *= AddressBytes.OTHER_HASH;
+    hash *= Layout.OTHER_HASH;
     hash ^= hash >>> 32;
     return hash | 1;
   }

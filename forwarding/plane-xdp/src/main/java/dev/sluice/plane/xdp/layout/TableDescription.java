@@ -18,9 +18,6 @@ import java.util.NoSuchElementException;
  * and versions that look for the old one find nothing.
  */
 public final class TableDescription {
-  /** Size of the map, which never changes. */
-  public static final int BYTES = 4096;
-
   /**
    * Values missing in the description of planes with layout 18, the first that had one: it covered
    * connections only.
@@ -57,85 +54,85 @@ public final class TableDescription {
   /** The description of this version's tables. */
   public static TableDescription ours() {
     Map<String, Long> n = new LinkedHashMap<>();
-    n.put("service.bytes", (long) Layout.SERVICE_BYTES);
-    n.put("service.flags", (long) Layout.SERVICE_FLAGS);
+    n.put("service.bytes", (long) Layout.Service.SIZE);
+    n.put("service.flags", (long) Layout.Service.FLAGS);
     n.put("service.flag.used", (long) Layout.SERVICE_USED);
     n.put("service.flag.calls", (long) Layout.SERVICE_SIP);
-    n.put("service.family", (long) Layout.SERVICE_FAMILY);
-    n.put("service.address", (long) Layout.SERVICE_ADDRESS);
-    n.put("service.port", (long) Layout.SERVICE_PORT);
-    n.put("service.protocol", (long) Layout.SERVICE_PROTOCOL);
-    n.put("service.mark", (long) Layout.SERVICE_MARK);
-    n.put("real.bytes", (long) Layout.REAL_BYTES);
-    n.put("real.flags", (long) Layout.REAL_FLAGS);
+    n.put("service.family", (long) Layout.Service.FAMILY);
+    n.put("service.address", (long) Layout.Service.ADDRESS);
+    n.put("service.port", (long) Layout.Service.PORT);
+    n.put("service.protocol", (long) Layout.Service.PROTOCOL);
+    n.put("service.mark", (long) Layout.Service.MARK);
+    n.put("real.bytes", (long) Layout.Real.SIZE);
+    n.put("real.flags", (long) Layout.Real.FLAGS);
     n.put("real.flag.used", (long) Layout.REAL_USED);
-    n.put("real.family", (long) Layout.REAL_FAMILY);
-    n.put("real.address", (long) Layout.REAL_ADDRESS);
-    n.put("real.port", (long) Layout.REAL_PORT);
-    n.put("real.service", (long) Layout.REAL_SERVICE);
-    n.put("real.method", (long) Layout.REAL_METHOD);
+    n.put("real.family", (long) Layout.Real.FAMILY);
+    n.put("real.address", (long) Layout.Real.ADDRESS);
+    n.put("real.port", (long) Layout.Real.PORT);
+    n.put("real.service", (long) Layout.Real.SERVICE);
+    n.put("real.method", (long) Layout.Real.METHOD);
     n.put("real.method.nat", (long) Layout.METHOD_NAT);
-    n.put("service.retired.connections", (long) Layout.SERVICE_RETIRED_CONNECTIONS);
-    n.put("service.retired.in.packets", (long) Layout.SERVICE_RETIRED_PACKETS);
-    n.put("service.retired.in.bytes", (long) Layout.SERVICE_RETIRED_BYTES);
-    n.put("service.retired.out.packets", (long) Layout.SERVICE_RETIRED_OUT_PACKETS);
-    n.put("service.retired.out.bytes", (long) Layout.SERVICE_RETIRED_OUT_BYTES);
+    n.put("service.retired.connections", (long) Layout.Service.RETIRED_CONNECTIONS);
+    n.put("service.retired.in.packets", (long) Layout.Service.RETIRED_PACKETS);
+    n.put("service.retired.in.bytes", (long) Layout.Service.RETIRED_BYTES);
+    n.put("service.retired.out.packets", (long) Layout.Service.RETIRED_OUT_PACKETS);
+    n.put("service.retired.out.bytes", (long) Layout.Service.RETIRED_OUT_BYTES);
     n.put("owns.form", 1L); // another number when HeldCounts reads them otherwise
-    n.put("drops.bytes", (long) Layout.DROPS_BYTES);
-    n.put("traffic.bytes", (long) Layout.TRAFFIC_BYTES);
-    n.put("traffic.connections", (long) Layout.TRAFFIC_CONNECTIONS);
-    n.put("traffic.in.packets", (long) Layout.TRAFFIC_PACKETS);
-    n.put("traffic.in.packets.known", (long) Layout.TRAFFIC_FAST_PACKETS);
-    n.put("traffic.in.bytes", (long) Layout.TRAFFIC_BYTES_IN);
-    n.put("traffic.out.packets", (long) Layout.TRAFFIC_OUT_PACKETS);
-    n.put("traffic.out.bytes", (long) Layout.TRAFFIC_OUT_BYTES);
-    n.put("call.seed", (long) Layout.CONFIG_SEED);
-    n.put("askers.real", (long) Layout.NAT_CLIENT_REAL);
-    n.put("fragments.real", (long) Layout.TRAIL_REAL);
-    n.put("fragments.service", (long) Layout.TRAIL_SERVICE);
-    n.put("knobs", (long) Layout.CONFIG_KNOBS);
+    n.put("drops.bytes", (long) Layout.Drops.SIZE);
+    n.put("traffic.bytes", (long) Layout.Traffic.SIZE);
+    n.put("traffic.connections", (long) Layout.Traffic.CONNECTIONS);
+    n.put("traffic.in.packets", (long) Layout.Traffic.PACKETS);
+    n.put("traffic.in.packets.known", (long) Layout.Traffic.FAST_PACKETS);
+    n.put("traffic.in.bytes", (long) Layout.Traffic.BYTES);
+    n.put("traffic.out.packets", (long) Layout.Traffic.OUT_PACKETS);
+    n.put("traffic.out.bytes", (long) Layout.Traffic.OUT_BYTES);
+    n.put("call.seed", (long) Layout.Config.SEED);
+    n.put("askers.real", (long) Layout.NatClient.REAL);
+    n.put("fragments.real", (long) Layout.Trail.REAL);
+    n.put("fragments.service", (long) Layout.Trail.SERVICE);
+    n.put("knobs", (long) Layout.Config.KNOBS);
     n.put("knobs.inherits", (long) Layout.KNOB_MIGRATING);
-    n.put("client.bytes", (long) Layout.ADDRESS_BYTES);
-    n.put("client.hash.factors", (long) Layout.CONFIG_FACTORS);
-    n.put("conn.bytes", (long) Layout.CONN_BYTES);
-    n.put("conn.key", (long) Layout.CONN_KEY);
+    n.put("client.bytes", (long) Layout.Address.SIZE);
+    n.put("client.hash.factors", (long) Layout.Config.FACTOR);
+    n.put("conn.bytes", (long) Layout.Conn.SIZE);
+    n.put("conn.key", (long) Layout.Conn.KEY);
     n.put("conn.key.port.shift", (long) Integer.SIZE);
     n.put("conn.key.service.shift", (long) Layout.SERVICE_SHIFT);
     n.put("conn.key.service.mask", Layout.MAX_SERVICES - 1L);
     n.put("conn.key.lock.shift", (long) Long.numberOfTrailingZeros(Layout.KEY_LOCK));
-    n.put("conn.meta", (long) Layout.CONN_META);
+    n.put("conn.meta", (long) Layout.Conn.META);
     n.put("conn.meta.real.mask", (long) Layout.REAL_MASK);
     n.put("conn.meta.state.shift", (long) Layout.STATE_SHIFT);
     n.put("conn.meta.state.mask", (long) Layout.STATE_MASK);
-    n.put("conn.seen", (long) Layout.CONN_SEEN);
+    n.put("conn.seen", (long) Layout.Conn.SEEN);
     // Full NAT. A connection's local port lies beside its entry, and what belongs to it in a table
     // of ports.
     n.put("real.flag.full.nat", (long) Layout.REAL_FULL);
-    n.put("source.bytes", (long) Layout.SOURCE_BYTES);
-    n.put("source.turn", (long) Layout.SOURCE_NEXT);
-    n.put("local.address.bytes", (long) Layout.ADDRESS_BYTES);
+    n.put("source.bytes", (long) Layout.Source.SIZE);
+    n.put("source.turn", (long) Layout.Source.NEXT);
+    n.put("local.address.bytes", (long) Layout.Address.SIZE);
     n.put("local.address.mask", Layout.LOCALS - 1L);
-    n.put("given.port.bytes", (long) Layout.GIVEN_PORT_BYTES);
-    n.put("given.port.number", (long) Layout.GIVEN_PORT_PORT);
-    n.put("given.port.address", (long) Layout.GIVEN_PORT_LOCAL);
-    n.put("local.port.bytes", (long) Layout.LOCAL_PORT_BYTES);
-    n.put("local.port.key", (long) Layout.LOCAL_PORT_KEY);
-    n.put("local.port.number", (long) Layout.LOCAL_PORT_PORT);
-    n.put("local.port.address", (long) Layout.LOCAL_PORT_LOCAL);
-    n.put("local.port.server.port", (long) Layout.LOCAL_PORT_SERVER_PORT);
-    n.put("local.port.protocol", (long) Layout.LOCAL_PORT_PROTOCOL);
-    n.put("local.port.shift.sequence", (long) Layout.LOCAL_PORT_SEQUENCE);
-    n.put("local.port.shift.timestamp", (long) Layout.LOCAL_PORT_STAMP);
-    n.put("local.port.shift.answer", (long) Layout.LOCAL_PORT_ANSWER);
-    n.put("local.port.next.sequence", (long) Layout.LOCAL_PORT_NEXT_SEQUENCE);
-    n.put("local.port.next.timestamp", (long) Layout.LOCAL_PORT_NEXT_STAMP);
-    n.put("local.port.header", (long) Layout.LOCAL_PORT_HEADER);
-    n.put("local.port.first", (long) Layout.LOCAL_PORT_FIRST);
+    n.put("given.port.bytes", (long) Layout.GivenPort.SIZE);
+    n.put("given.port.number", (long) Layout.GivenPort.PORT);
+    n.put("given.port.address", (long) Layout.GivenPort.LOCAL);
+    n.put("local.port.bytes", (long) Layout.LocalPort.SIZE);
+    n.put("local.port.key", (long) Layout.LocalPort.KEY);
+    n.put("local.port.number", (long) Layout.LocalPort.PORT);
+    n.put("local.port.address", (long) Layout.LocalPort.LOCAL);
+    n.put("local.port.server.port", (long) Layout.LocalPort.SERVER_PORT);
+    n.put("local.port.protocol", (long) Layout.LocalPort.PROTOCOL);
+    n.put("local.port.shift.sequence", (long) Layout.LocalPort.SEQUENCE);
+    n.put("local.port.shift.timestamp", (long) Layout.LocalPort.STAMP);
+    n.put("local.port.shift.answer", (long) Layout.LocalPort.ANSWER);
+    n.put("local.port.next.sequence", (long) Layout.LocalPort.ENDS);
+    n.put("local.port.next.timestamp", (long) Layout.LocalPort.LAST_STAMP);
+    n.put("local.port.header", (long) Layout.LocalPort.HEADER);
+    n.put("local.port.first", (long) Layout.LocalPort.FIRST);
     n.put("local.port.address.told", (long) Layout.TOLD_ALL);
     n.put("local.port.address.proxied", (long) Layout.GIVEN_PROXIED);
-    n.put("proxied.port.bytes", (long) Layout.PROXIED_PORT_BYTES);
-    n.put("proxied.port.shift.answer.timestamp", (long) Layout.PROXIED_PORT_ANSWER_STAMP);
-    n.put("proxied.port.state", (long) Layout.PROXIED_PORT_STATE);
+    n.put("proxied.port.bytes", (long) Layout.ProxiedPort.SIZE);
+    n.put("proxied.port.shift.answer.timestamp", (long) Layout.ProxiedPort.ANSWER_STAMP);
+    n.put("proxied.port.state", (long) Layout.ProxiedPort.STATE);
     for (ConnectionState state : ConnectionState.values()) {
       n.put("state." + state.name(), (long) state.number());
     }

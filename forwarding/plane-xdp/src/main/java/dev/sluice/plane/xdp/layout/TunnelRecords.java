@@ -19,17 +19,17 @@ public final class TunnelRecords {
   private static final int GRE_CHECKSUM = 4;
 
   private final MemorySegment tunnels;
-  private final RecordBuffer source = new RecordBuffer(Layout.ADDRESS_BYTES);
+  private final RecordBuffer source = new RecordBuffer(Layout.Address.SIZE);
 
   /** All behind the source. */
-  private final RecordBuffer rest = new RecordBuffer(Layout.TUNNEL_BYTES - Layout.TUNNEL_ADDRESS);
+  private final RecordBuffer rest = new RecordBuffer(Layout.Tunnel.SIZE - Layout.Tunnel.ADDRESS);
 
   public TunnelRecords(MemorySegment tunnels) {
     this.tunnels = tunnels;
   }
 
   private static long line(int real) {
-    return (long) real * Layout.TUNNEL_BYTES;
+    return (long) real * Layout.Tunnel.SIZE;
   }
 
   /** Everything but the source, which belongs to the way there. */
@@ -49,33 +49,33 @@ public final class TunnelRecords {
         };
     rest.clear();
     rest.put(0, bytes);
-    rest.putShort(behindSource(Layout.TUNNEL_PORT), ServiceIndex.port(tunnel.port()));
-    rest.putByte(behindSource(Layout.TUNNEL_KIND), kind);
-    rest.putByte(behindSource(Layout.TUNNEL_FLAGS), flags);
-    rest.putByte(behindSource(Layout.TUNNEL_IPV6), bytes.length == 16 ? 1 : 0);
-    rest.copyTo(tunnels, line(real) + Layout.TUNNEL_ADDRESS);
+    rest.putShort(behindSource(Layout.Tunnel.PORT), ServiceIndex.port(tunnel.port()));
+    rest.putByte(behindSource(Layout.Tunnel.KIND), kind);
+    rest.putByte(behindSource(Layout.Tunnel.FLAGS), flags);
+    rest.putByte(behindSource(Layout.Tunnel.IPV6), bytes.length == 16 ? 1 : 0);
+    rest.copyTo(tunnels, line(real) + Layout.Tunnel.ADDRESS);
   }
 
   private static int behindSource(int field) {
-    return field - Layout.TUNNEL_ADDRESS;
+    return field - Layout.Tunnel.ADDRESS;
   }
 
   /** Reads the tunnel of a plane that was taken over. */
   public Tunnel read(int real) {
     long at = line(real);
     Tunnel.Type type =
-        switch (tunnels.get(JAVA_BYTE, at + Layout.TUNNEL_KIND)) {
+        switch (tunnels.get(JAVA_BYTE, at + Layout.Tunnel.KIND)) {
           case Layout.TUNNEL_GUE -> Tunnel.Type.GUE;
           case Layout.TUNNEL_GRE -> Tunnel.Type.GRE;
           default -> Tunnel.Type.IPIP;
         };
     Tunnel.Checksum checksum =
-        switch (tunnels.get(JAVA_BYTE, at + Layout.TUNNEL_FLAGS)) {
+        switch (tunnels.get(JAVA_BYTE, at + Layout.Tunnel.FLAGS)) {
           case Layout.TUNNEL_CHECKSUM -> Tunnel.Checksum.CSUM;
           case Layout.TUNNEL_REMOTE_CHECKSUM -> Tunnel.Checksum.REMCSUM;
           default -> Tunnel.Checksum.NONE;
         };
-    int port = ServiceIndex.port(tunnels.get(JAVA_SHORT, at + Layout.TUNNEL_PORT) & 0xffff);
+    int port = ServiceIndex.port(tunnels.get(JAVA_SHORT, at + Layout.Tunnel.PORT) & 0xffff);
     return new Tunnel(type, port, checksum);
   }
 
@@ -83,7 +83,7 @@ public final class TunnelRecords {
   public void source(int real, InetAddress from) {
     source.clear();
     source.put(0, from.getAddress());
-    source.copyTo(tunnels, line(real) + Layout.TUNNEL_SOURCE);
+    source.copyTo(tunnels, line(real) + Layout.Tunnel.SOURCE);
   }
 
   /** Bytes that a tunnel puts in front of a packet, at most (docs/development/ipvs.md#tunnels). */

@@ -16,7 +16,7 @@ public final class XdpDevices {
   }
 
   private static long line(int ifindex) {
-    return (long) (ifindex % Layout.DEVICES) * Layout.DEVICE_BYTES;
+    return (long) (ifindex % Layout.DEVICES) * Layout.Device.SIZE;
   }
 
   /**
@@ -26,35 +26,35 @@ public final class XdpDevices {
    */
   public void write(int ifindex, MacAddress mac, int flags) {
     long at = line(ifindex);
-    int present = devices.get(JAVA_INT, at + Layout.DEVICE_IFINDEX);
+    int present = devices.get(JAVA_INT, at + Layout.Device.IFINDEX);
     if (present != 0 && present != ifindex && (flags & Layout.DEVICE_XDP) == 0) {
       return;
     }
     for (int i = 0; i < 6; i++) {
-      devices.set(JAVA_BYTE, at + Layout.DEVICE_MAC + i, mac.bytes()[i]);
+      devices.set(JAVA_BYTE, at + Layout.Device.MAC + i, mac.bytes()[i]);
     }
-    devices.set(JAVA_SHORT, at + Layout.DEVICE_FLAGS, (short) flags);
-    SharedMemory.putInt(devices, at + Layout.DEVICE_IFINDEX, ifindex);
+    devices.set(JAVA_SHORT, at + Layout.Device.FLAGS, (short) flags);
+    SharedMemory.putInt(devices, at + Layout.Device.IFINDEX, ifindex);
   }
 
   /** Whether it was written with {@link Layout#DEVICE_XMIT}. */
   public boolean takesFrames(int ifindex) {
     long at = line(ifindex);
-    return devices.get(JAVA_INT, at + Layout.DEVICE_IFINDEX) == ifindex
-        && (devices.get(JAVA_SHORT, at + Layout.DEVICE_FLAGS) & Layout.DEVICE_XMIT) != 0;
+    return devices.get(JAVA_INT, at + Layout.Device.IFINDEX) == ifindex
+        && (devices.get(JAVA_SHORT, at + Layout.Device.FLAGS) & Layout.DEVICE_XMIT) != 0;
   }
 
   /** Whether tc gets frames that the device's XDP program has not seen. */
   public boolean missesXdp(int ifindex) {
-    return SharedMemory.getInt(devices, line(ifindex) + Layout.DEVICE_XDP_MISSED) != 0;
+    return SharedMemory.getInt(devices, line(ifindex) + Layout.Device.XDP_MISSED) != 0;
   }
 
   /** A device without the program, or gone. */
   public void forget(int ifindex) {
     long at = line(ifindex);
-    if (devices.get(JAVA_INT, at + Layout.DEVICE_IFINDEX) == ifindex) {
-      devices.set(JAVA_INT, at + Layout.DEVICE_IFINDEX, 0);
-      devices.set(JAVA_INT, at + Layout.DEVICE_XDP_MISSED, 0);
+    if (devices.get(JAVA_INT, at + Layout.Device.IFINDEX) == ifindex) {
+      devices.set(JAVA_INT, at + Layout.Device.IFINDEX, 0);
+      devices.set(JAVA_INT, at + Layout.Device.XDP_MISSED, 0);
     }
   }
 }

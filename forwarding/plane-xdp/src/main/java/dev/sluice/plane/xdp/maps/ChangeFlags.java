@@ -15,7 +15,8 @@ public final class ChangeFlags {
   /** A packet after so long a silence is a change. */
   public static final int QUIET_SECONDS = 8;
 
-  private static final int BLOCK_BYTES = Layout.BLOCK_WAYS / Long.SIZE * Layout.WAY_FLAGS_BYTES;
+  private static final int BLOCK_BYTES = Layout.BLOCK_WAYS / Long.SIZE * Layout.WayFlags.SIZE;
+  private static final int FLAG_WORDS = Layout.WayFlags.SIZE / Long.BYTES;
   private static final long[] NO_BLOCKS = new long[Layout.BLOCK_WORDS];
 
   private final MemorySegment ways;
@@ -49,7 +50,7 @@ public final class ChangeFlags {
    * @param quiet jiffies of silence after which a packet is a change
    */
   public void start(int quiet) {
-    SharedMemory.putInt(config, Layout.CONFIG_QUIET, quiet);
+    SharedMemory.putInt(config, Layout.Config.QUIET, quiet);
     // A reader that was killed may have left flags in blocks that have none.
     for (int block = 0; (long) block * BLOCK_BYTES < ways.byteSize(); block++) {
       drain(block, (_, _, _) -> {});
@@ -59,14 +60,14 @@ public final class ChangeFlags {
 
   /** The programs flag nothing until {@link #start}. */
   public void stop() {
-    SharedMemory.putInt(config, Layout.CONFIG_QUIET, 0);
+    SharedMemory.putInt(config, Layout.Config.QUIET, 0);
   }
 
   /** Flags an entry that Java has written. */
   public void note(long way) {
     long block = way / Layout.BLOCK_WAYS;
     SharedMemory.orLong(
-        ways, way / Long.SIZE * Layout.WAY_FLAGS_BYTES + Layout.WAY_FLAGS_CHANGED, 1L << way);
+        ways, way / Long.SIZE * Layout.WayFlags.SIZE + Layout.WayFlags.CHANGED, 1L << way);
     SharedMemory.orLong(blocks, block / Long.SIZE * Long.BYTES, 1L << block);
   }
 
@@ -94,14 +95,16 @@ public final class ChangeFlags {
     long from = (long) block * BLOCK_BYTES;
     int words = (int) Math.min(wayWords.length, (ways.byteSize() - from) / Long.BYTES);
     MemorySegment.copy(ways, JAVA_LONG, from, wayWords, 0, words);
-    for (int i = 0; i < words; i += 2) {
-      if ((wayWords[i] | wayWords[i + 1]) == 0) {
+    for (int i = 0; i < words; i += FLAG_WORDS) {
+      long wasChanged = wayWords[i + Layout.WayFlags.CHANGED / Long.BYTES];
+      long wasCopied = wayWords[i + Layout.WayFlags.COPIED / Long.BYTES];
+      if ((wasChanged | wasCopied) == 0) {
         continue;
       }
       long at = from + (long) i * Long.BYTES;
-      long changed = take(ways, at + Layout.WAY_FLAGS_CHANGED, wayWords[i]);
-      long copied = take(ways, at + Layout.WAY_FLAGS_COPIED, wayWords[i + 1]);
-      int first = block * Layout.BLOCK_WAYS + i / 2 * Long.SIZE;
+      long changed = take(ways, at + Layout.WayFlags.CHANGED, wasChanged);
+      long copied = take(ways, at + Layout.WayFlags.COPIED, wasCopied);
+      int first = block * Layout.BLOCK_WAYS + i / FLAG_WORDS * Long.SIZE;
       for (long bits = changed | copied; bits != 0; bits &= bits - 1) {
         long bit = Long.lowestOneBit(bits);
         visitor.visit(

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HeldCounts {
   private static final long NUMBER = (1L << Layout.OWN_SHIFT) - 1;
-  private static final long ROW_BYTES = (long) Layout.OWN_SLOTS * Layout.OWN_BYTES;
+  private static final long ROW_BYTES = (long) Layout.OWN_SLOTS * Layout.Own.SIZE;
   private static final int COUNTERS = Layout.OWN_TURNS - Layout.OWN_COUNTERS;
   private static final int SLOTS_OF_SERVICE = 4;
 
@@ -46,7 +46,7 @@ public final class HeldCounts {
   /** Once a second: the schedulers do not see what a processor held when its packets stopped. */
   public void collectAll() {
     // The programs set it again at once, if it still applies.
-    config.set(JAVA_SHORT, Layout.CONFIG_SEVERAL, (short) 0);
+    config.set(JAVA_SHORT, Layout.Config.SEVERAL, (short) 0);
     collect(0, Layout.OWN_TURNS);
   }
 
@@ -75,7 +75,7 @@ public final class HeldCounts {
 
   /** Empties a slot; null: it held nothing. */
   private static @Nullable Held take(MemorySegment owns, long row, int slot) {
-    long at = row + (long) slot * Layout.OWN_BYTES + Layout.OWN_HELD;
+    long at = row + (long) slot * Layout.Own.SIZE + Layout.Own.HELD;
     while (true) {
       long held = SharedMemory.getLong(owns, at);
       if ((held & ~NUMBER) == 0) {
@@ -92,27 +92,27 @@ public final class HeldCounts {
     int above = Long.SIZE - Layout.OWN_INACTIVE_SHIFT;
     long active = held.amount << above >> above;
     long inactive = (held.amount - active) >> Layout.OWN_INACTIVE_SHIFT;
-    long at = (long) held.number * Layout.LOAD_BYTES;
-    SharedMemory.addLong(loads, at + Layout.LOAD_ACTIVE, active);
-    SharedMemory.addLong(loads, at + Layout.LOAD_INACTIVE, inactive);
+    long at = (long) held.number * Layout.Load.SIZE;
+    SharedMemory.addLong(loads, at + Layout.Load.ACTIVE, active);
+    SharedMemory.addLong(loads, at + Layout.Load.INACTIVE, inactive);
     long connections =
-        SharedMemory.getLong(loads, at + Layout.LOAD_ACTIVE)
-            + SharedMemory.getLong(loads, at + Layout.LOAD_INACTIVE);
-    long upper = Integer.toUnsignedLong(SharedMemory.getInt(loads, at + Layout.LOAD_UPPER));
-    long lower = Integer.toUnsignedLong(SharedMemory.getInt(loads, at + Layout.LOAD_LOWER));
+        SharedMemory.getLong(loads, at + Layout.Load.ACTIVE)
+            + SharedMemory.getLong(loads, at + Layout.Load.INACTIVE);
+    long upper = Integer.toUnsignedLong(SharedMemory.getInt(loads, at + Layout.Load.UPPER));
+    long lower = Integer.toUnsignedLong(SharedMemory.getInt(loads, at + Layout.Load.LOWER));
     if (active + inactive > 0 && upper > 0 && connections >= upper) {
-      SharedMemory.putInt(loads, at + Layout.LOAD_OVERLOADED, 1);
+      SharedMemory.putInt(loads, at + Layout.Load.OVERLOADED, 1);
     } else if (active + inactive < 0 && connections < lower) {
-      SharedMemory.putInt(loads, at + Layout.LOAD_OVERLOADED, 0);
+      SharedMemory.putInt(loads, at + Layout.Load.OVERLOADED, 0);
     }
   }
 
   private void addToCounter(Held held) {
     if (held.counter() == Layout.OWN_HALF_OPEN) {
-      long at = (long) held.service() * Layout.SERVICE_BYTES + Layout.SERVICE_HALF_OPEN;
+      long at = (long) held.service() * Layout.Service.SIZE + Layout.Service.HALF_OPEN;
       SharedMemory.addInt(services, at, (int) held.amount);
     } else {
-      addToDrops(drops, Layout.DROPS_BYTES, held);
+      addToDrops(drops, Layout.Drops.SIZE, held);
     }
   }
 

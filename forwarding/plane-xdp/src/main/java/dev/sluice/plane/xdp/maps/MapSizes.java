@@ -2,6 +2,7 @@ package dev.sluice.plane.xdp.maps;
 
 import dev.sluice.linux.bpf.BpfMap;
 import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.layout.MapShape;
 import dev.sluice.plane.xdp.options.Options;
 import dev.sluice.plane.xdp.options.PlaneSize;
 import java.util.Map;
@@ -14,7 +15,7 @@ public final class MapSizes {
   public static PlaneSize of(PlaneMaps maps) {
     return new PlaneSize(
         // There are two places for each.
-        (int) (maps.connections.byteSize() / Layout.CONN_BYTES / 2),
+        (int) (maps.connections.byteSize() / Layout.Conn.SIZE / 2),
         maps.serviceLimit() - 1,
         maps.realLimit() - 1,
         (int) (maps.pool.byteSize() / Integer.BYTES),
@@ -29,15 +30,16 @@ public final class MapSizes {
     ToIntFunction<String> had = name -> Integer.highestOneBit(entries.getOrDefault(name, 0));
     return wanted
         .withTables(
-            Math.max(wanted.connections(), had.applyAsInt("conns") * (Layout.WAYS / 2)),
-            Math.max(wanted.embryonic(), had.applyAsInt("embryos") * Layout.WAYS))
+            Math.max(wanted.connections(), had.applyAsInt(Layout.CONNS_MAP) * (Layout.WAYS / 2)),
+            Math.max(wanted.embryonic(), had.applyAsInt(Layout.EMBRYOS_MAP) * Layout.WAYS))
         .withLimits(
-            Math.clamp(had.applyAsInt("services") - 1L, wanted.services(), Options.MOST_SERVICES),
-            Math.clamp(had.applyAsInt("reals") - 1L, wanted.reals(), Options.MOST_REALS),
-            Math.max(wanted.poolPicks(), had.applyAsInt("pool") * Layout.POOL_LINE),
+            Math.clamp(
+                had.applyAsInt(Layout.SERVICES_MAP) - 1L, wanted.services(), Options.MOST_SERVICES),
+            Math.clamp(had.applyAsInt(Layout.REALS_MAP) - 1L, wanted.reals(), Options.MOST_REALS),
+            Math.max(wanted.poolPicks(), had.applyAsInt(Layout.POOL_MAP) * Layout.POOL_LINE),
             wanted.ringPicks())
-        .withFullNat(wanted.fullNat() || had.applyAsInt("sources") > PlaneMaps.UNUSED)
-        .withIpv6(wanted.ipv6() || had.applyAsInt("clients6") > PlaneMaps.UNUSED);
+        .withFullNat(wanted.fullNat() || had.applyAsInt(Layout.SOURCES_MAP) > PlaneMaps.UNUSED)
+        .withIpv6(wanted.ipv6() || had.applyAsInt(Layout.CLIENTS6_MAP) > PlaneMaps.UNUSED);
   }
 
   /**
@@ -49,7 +51,7 @@ public final class MapSizes {
    */
   static boolean suffices(Map<String, BpfMap> maps, Map<String, Integer> wanted) {
     boolean suffices = true;
-    for (Layout.MapShape shape : Layout.MAPS) {
+    for (MapShape shape : Layout.MAPS) {
       BpfMap map = maps.get(shape.name());
       Integer entries = wanted.get(shape.name());
       if (map != null && entries != null) {
@@ -57,7 +59,7 @@ public final class MapSizes {
       }
     }
     if (!suffices) {
-      for (Layout.MapShape shape : Layout.MAPS) {
+      for (MapShape shape : Layout.MAPS) {
         BpfMap map = maps.get(shape.name());
         if (map != null) {
           wanted.computeIfPresent(
@@ -65,8 +67,8 @@ public final class MapSizes {
         }
       }
       PlaneMaps.matchFullNat(wanted);
-      PlaneMaps.matchIpv6(wanted, wanted.getOrDefault("clients6", 0) > PlaneMaps.UNUSED);
-      PlaneMaps.matchProcessors(wanted, wanted.getOrDefault("owns", 0) / Layout.OWN_SLOTS);
+      PlaneMaps.matchIpv6(wanted, wanted.getOrDefault(Layout.CLIENTS6_MAP, 0) > PlaneMaps.UNUSED);
+      PlaneMaps.matchProcessors(wanted, wanted.getOrDefault(Layout.OWNS_MAP, 0) / Layout.OWN_SLOTS);
     }
     return suffices;
   }

@@ -24,35 +24,27 @@ import org.jspecify.annotations.Nullable;
  * what is new each time ({@code stages/totals.h}).
  */
 public final class MigratedTotals {
-  /** As in {@code stages/totals.h}. */
-  private static final int AT_ONCE = 48;
-
-  private static final int ENTRY_BYTES = 56;
-  private static final int ENTRY_NUMBER = 0;
-  private static final int ENTRY_IS_COUNTER = 4;
-  private static final int ENTRY_TOTAL = 8;
-
-  /** The fields of {@code struct traffic} in their order, by their names in the description. */
-  private static final List<String> FIELDS =
-      List.of(
-          "traffic.connections",
-          "traffic.in.packets",
-          "traffic.in.packets.known",
-          "traffic.in.bytes",
-          "traffic.out.packets",
-          "traffic.out.bytes");
+  /** The fields of {@code struct traffic} by their names in the description. */
+  private static final Map<String, Integer> FIELDS =
+      Map.of(
+          "traffic.connections", Layout.Traffic.CONNECTIONS,
+          "traffic.in.packets", Layout.Traffic.PACKETS,
+          "traffic.in.packets.known", Layout.Traffic.FAST_PACKETS,
+          "traffic.in.bytes", Layout.Traffic.BYTES,
+          "traffic.out.packets", Layout.Traffic.OUT_PACKETS,
+          "traffic.out.bytes", Layout.Traffic.OUT_BYTES);
 
   /** The server's packets on the fast path. */
-  private static final int FAST_PATH = 2;
+  private static final int FAST_PATH = Layout.Traffic.FAST_PACKETS / Long.BYTES;
 
   /** The fields for a service's removed servers, with their offsets here. */
   private static final Map<String, Integer> RETIRED =
       Map.of(
-          "service.retired.connections", Layout.SERVICE_RETIRED_CONNECTIONS,
-          "service.retired.in.packets", Layout.SERVICE_RETIRED_PACKETS,
-          "service.retired.in.bytes", Layout.SERVICE_RETIRED_BYTES,
-          "service.retired.out.packets", Layout.SERVICE_RETIRED_OUT_PACKETS,
-          "service.retired.out.bytes", Layout.SERVICE_RETIRED_OUT_BYTES);
+          "service.retired.connections", Layout.Service.RETIRED_CONNECTIONS,
+          "service.retired.in.packets", Layout.Service.RETIRED_PACKETS,
+          "service.retired.in.bytes", Layout.Service.RETIRED_BYTES,
+          "service.retired.out.packets", Layout.Service.RETIRED_OUT_PACKETS,
+          "service.retired.out.bytes", Layout.Service.RETIRED_OUT_BYTES);
 
   private final TableDescription description;
   private final MemorySegment traffic;
@@ -119,7 +111,7 @@ public final class MigratedTotals {
         gone += more[FAST_PATH];
       }
     }
-    long[] others = new long[FIELDS.size()];
+    long[] others = new long[Layout.Traffic.SIZE / Long.BYTES];
     others[FAST_PATH] = gone;
     add(new Entry(0, false, others));
     enterVerdicts();
@@ -128,11 +120,11 @@ public final class MigratedTotals {
   }
 
   private long[] ofReal(int real) {
-    long[] sum = new long[FIELDS.size()];
-    for (int i = 0; i < sum.length; i++) {
-      long at = real * description.number("traffic.bytes") + description.number(FIELDS.get(i));
+    long[] sum = new long[Layout.Traffic.SIZE / Long.BYTES];
+    for (var field : FIELDS.entrySet()) {
+      long at = real * description.number("traffic.bytes") + description.number(field.getKey());
       for (; at < traffic.byteSize(); at += row) {
-        sum[i] += SharedMemory.getLong(traffic, at);
+        sum[field.getValue() / Long.BYTES] += SharedMemory.getLong(traffic, at);
       }
     }
     return sum;
@@ -154,7 +146,7 @@ public final class MigratedTotals {
       long[] now = {SharedMemory.getLong(services, at)};
       SharedMemory.addLong(
           newPlane.services,
-          (long) ours * Layout.SERVICE_BYTES + field,
+          (long) ours * Layout.Service.SIZE + field,
           news(name + " " + theirs, now)[0]);
     });
     MemorySegment dropped = drops;
@@ -176,7 +168,7 @@ public final class MigratedTotals {
         long more = news("drops " + theirs + " " + name, new long[] {packets})[0];
         SharedMemory.addLong(
             newPlane.drops,
-            (long) ours * Layout.DROPS_BYTES + (long) verdict.number() * Long.BYTES,
+            (long) ours * Layout.Drops.SIZE + (long) verdict.number() * Long.BYTES,
             more);
       }
     }
@@ -208,7 +200,7 @@ public final class MigratedTotals {
     if (!isNothing(entry.more)) {
       waiting.add(entry);
     }
-    if (waiting.size() == AT_ONCE) {
+    if (waiting.size() == Layout.TOTALS_AT_ONCE) {
       flush();
     }
   }
@@ -218,13 +210,14 @@ public final class MigratedTotals {
       return;
     }
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment packet = arena.allocate((long) waiting.size() * ENTRY_BYTES, 8);
+      MemorySegment packet = arena.allocate((long) waiting.size() * Layout.MigratedTotal.SIZE, 8);
       long at = 0;
       for (Entry e : waiting) {
-        packet.set(JAVA_INT, at + ENTRY_NUMBER, e.number);
-        packet.set(JAVA_INT, at + ENTRY_IS_COUNTER, e.counter ? 1 : 0);
-        MemorySegment.copy(e.more, 0, packet, JAVA_LONG, at + ENTRY_TOTAL, e.more.length);
-        at += ENTRY_BYTES;
+        packet.set(JAVA_INT, at + Layout.MigratedTotal.NUMBER, e.number);
+        packet.set(JAVA_INT, at + Layout.MigratedTotal.IS_COUNTER, e.counter ? 1 : 0);
+        MemorySegment.copy(
+            e.more, 0, packet, JAVA_LONG, at + Layout.MigratedTotal.TOTAL, e.more.length);
+        at += Layout.MigratedTotal.SIZE;
       }
       var _ = program.testRun(packet, MemorySegment.NULL, MemorySegment.NULL, 1);
     }

@@ -15,6 +15,7 @@ import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.SharedConnection.LocalPort;
 import dev.sluice.plane.xdp.layout.AddressBytes;
 import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.layout.MapShape;
 import dev.sluice.plane.xdp.layout.ServiceIndex;
 import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.layout.TableDescription;
@@ -120,8 +121,8 @@ public final class OldPlane implements AutoCloseable {
         tables.put(name, map(fs, directory, name, maps));
       }
       TableDescription description =
-          TableDescription.read(map(fs, directory, Layout.TABLE_DESCRIPTION, maps))
-              .of(map(fs, directory, "config", maps).get(JAVA_INT, Layout.CONFIG_LAYOUT));
+          TableDescription.read(map(fs, directory, Layout.PORTRAIT_MAP, maps))
+              .of(map(fs, directory, "config", maps).get(JAVA_INT, Layout.Config.LAYOUT));
       if (description.has("traffic.bytes")) {
         tables.put("traffic", map(fs, directory, "traffic", maps));
       }
@@ -142,7 +143,7 @@ public final class OldPlane implements AutoCloseable {
       Others others =
           new Others(
               description.has("call.seed")
-                  ? other(fs, directory, "calls", Layout.CALL_BYTES, maps)
+                  ? other(fs, directory, "calls", Layout.Call.SIZE, maps)
                   : null,
               other(fs, directory, "counters", Long.BYTES, maps),
               notes(fs, directory, maps));
@@ -177,7 +178,7 @@ public final class OldPlane implements AutoCloseable {
 
   private static Map<String, BpfMap> notes(BpfFs fs, Path directory, List<BpfMap> maps) {
     Map<String, BpfMap> notes = new HashMap<>();
-    for (Layout.MapShape shape : Layout.MAPS) {
+    for (MapShape shape : Layout.MAPS) {
       if (shape.name().equals("askers") || shape.name().equals("fragments")) {
         BpfMap map = other(fs, directory, shape.name(), shape.valueSize(), maps);
         if (map != null && map.info().keySize() == shape.keySize()) {
@@ -223,14 +224,14 @@ public final class OldPlane implements AutoCloseable {
   private void copySecrets(PlaneMaps newPlane) {
     if (calls != null) {
       MemorySegment config = table("config");
-      newPlane.config.set(JAVA_LONG, Layout.CONFIG_SEED, config.get(JAVA_LONG, at("call.seed")));
+      newPlane.config.set(JAVA_LONG, Layout.Config.SEED, config.get(JAVA_LONG, at("call.seed")));
       long factors = at("client.hash.factors");
       MemorySegment.copy(
           config,
           factors,
           newPlane.config,
-          Layout.CONFIG_FACTORS,
-          Layout.CONFIG_SETS_IN_USE - Layout.CONFIG_FACTORS);
+          Layout.Config.FACTOR,
+          Layout.Config.SETS_IN_USE - Layout.Config.FACTOR);
     }
   }
 
@@ -491,9 +492,7 @@ public final class OldPlane implements AutoCloseable {
       int meta = SharedMemory.getInt(table, at + metaAt);
       ConnectionState state = states[meta >>> stateShift & stateMask];
       int hash =
-          Long.hashCode(
-                  (key * AddressBytes.OTHER_HASH + ((long) meta << 32) + seen)
-                      * AddressBytes.OTHER_HASH)
+          Long.hashCode((key * Layout.OTHER_HASH + ((long) meta << 32) + seen) * Layout.OTHER_HASH)
               | 1;
       boolean known = since != null && hashes.getAtIndex(JAVA_INT, n) == hash;
       if (state == null || (known && (state.template() || seen - from < 0))) {

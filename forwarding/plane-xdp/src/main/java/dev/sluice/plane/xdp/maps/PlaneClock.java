@@ -27,7 +27,7 @@ public final class PlaneClock {
   /** In jiffies; goes round. */
   public int now() {
     if (manual) {
-      return (int) maps.config.get(JAVA_LONG, Layout.CONFIG_CLOCK);
+      return (int) maps.config.get(JAVA_LONG, Layout.Config.CLOCK);
     }
     try (Arena arena = Arena.ofConfined()) {
       return program
@@ -43,6 +43,6 @@ public final class PlaneClock {
 
   /** Tests: the time in seconds. */
   public void set(double seconds) {
-    maps.config.set(JAVA_LONG, Layout.CONFIG_CLOCK, Math.round(seconds * perSecond));
+    maps.config.set(JAVA_LONG, Layout.Config.CLOCK, Math.round(seconds * perSecond));
   }
 }

@@ -13,6 +13,7 @@ import dev.sluice.linux.bpf.BpfSpec;
 import dev.sluice.linux.bpf.OnlineCpus;
 import dev.sluice.plane.xdp.layout.KernelTables;
 import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.layout.MapShape;
 import dev.sluice.plane.xdp.layout.ServiceIndex;
 import dev.sluice.plane.xdp.layout.TableDescription;
 import dev.sluice.plane.xdp.maps.Programs.Part;
@@ -78,28 +79,30 @@ public final class PlaneMaps implements AutoCloseable {
     this.programs = programs;
     this.adopted = adopted;
     this.replaces = replaces;
-    serviceTable = map("service_table").mmap();
-    natTable = map("nat_table").mmap();
-    services = map("services").mmap();
-    drops = map("drops").mmap();
-    pool = map("pool").mmap();
-    reals = map("reals").mmap();
-    tunnels = map("tunnels").mmap();
-    loads = map("loads").mmap();
-    owns = map("owns").mmap();
-    traffic = map("traffic").mmap();
-    connections = map("conns").mmap();
-    embryos = map("embryos").mmap();
-    presence = map("presence").mmap();
-    clients6 = map("clients6").mmap();
-    embryos6 = map("embryos6").mmap();
-    devices = map("devices").mmap();
-    sources = map("sources").mmap();
-    localAddresses = map("local_addresses").mmap();
-    rules = map("rules").mmap();
-    recording = map("recording").mmap();
+    serviceTable = map(Layout.SERVICE_TABLE_MAP).mmap();
+    natTable = map(Layout.NAT_TABLE_MAP).mmap();
+    services = map(Layout.SERVICES_MAP).mmap();
+    drops = map(Layout.DROPS_MAP).mmap();
+    pool = map(Layout.POOL_MAP).mmap();
+    reals = map(Layout.REALS_MAP).mmap();
+    tunnels = map(Layout.TUNNELS_MAP).mmap();
+    loads = map(Layout.LOADS_MAP).mmap();
+    owns = map(Layout.OWNS_MAP).mmap();
+    traffic = map(Layout.TRAFFIC_MAP).mmap();
+    connections = map(Layout.CONNS_MAP).mmap();
+    embryos = map(Layout.EMBRYOS_MAP).mmap();
+    presence = map(Layout.PRESENCE_MAP).mmap();
+    clients6 = map(Layout.CLIENTS6_MAP).mmap();
+    embryos6 = map(Layout.EMBRYOS6_MAP).mmap();
+    devices = map(Layout.DEVICES_MAP).mmap();
+    sources = map(Layout.SOURCES_MAP).mmap();
+    localAddresses = map(Layout.LOCAL_ADDRESSES_MAP).mmap();
+    rules = map(Layout.RULES_MAP).mmap();
+    recording = map(Layout.RECORDING_MAP).mmap();
     config = map(Layout.CONFIG_MAP).mmap();
-    changes = new ChangeFlags(map("way_flags").mmap(), map("block_flags").mmap(), config);
+    changes =
+        new ChangeFlags(
+            map(Layout.WAY_FLAGS_MAP).mmap(), map(Layout.BLOCK_FLAGS_MAP).mmap(), config);
   }
 
   /** Makes new tables, as {@link #load} does. Tests bring some whose programs are loaded. */
@@ -224,7 +227,7 @@ public final class PlaneMaps implements AutoCloseable {
           needed.stream().filter(part -> part.object.equals(Part.CLOCK.object)).toList();
       BpfObject object = masks(spec, sizes).withPrograms(ProgramSource.names(first)).load();
       Map<String, BpfMap> maps = new HashMap<>();
-      for (Layout.MapShape shape : Layout.MAPS) {
+      for (MapShape shape : Layout.MAPS) {
         maps.put(shape.name(), object.map(shape.name()).duplicate());
       }
       Programs programs = new Programs(source, maps);
@@ -250,7 +253,7 @@ public final class PlaneMaps implements AutoCloseable {
   /** With existing maps in place of new ones. */
   private static BpfSpec withMaps(BpfSpec spec, Map<String, BpfMap> existing) {
     BpfSpec result = spec;
-    for (Layout.MapShape shape : Layout.MAPS) {
+    for (MapShape shape : Layout.MAPS) {
       BpfMap map = existing.get(shape.name());
       if (map != null && has(spec, shape)) {
         result = result.withMap(shape.name(shape.isWhole(map.info())), map);
@@ -259,7 +262,7 @@ public final class PlaneMaps implements AutoCloseable {
     return result;
   }
 
-  private static boolean has(BpfSpec spec, Layout.MapShape shape) {
+  private static boolean has(BpfSpec spec, MapShape shape) {
     // The variable in the section of the settings has a name of its own.
     return spec.hasMap(shape.name()) || shape.name().equals(Layout.CONFIG_MAP);
   }
@@ -267,7 +270,7 @@ public final class PlaneMaps implements AutoCloseable {
   /** How many entries tables have, by name. */
   static Map<String, Integer> entries(Map<String, BpfMap> maps) {
     Map<String, Integer> entries = new HashMap<>();
-    for (Layout.MapShape shape : Layout.MAPS) {
+    for (MapShape shape : Layout.MAPS) {
       BpfMap map = maps.get(shape.name());
       if (map != null) {
         entries.put(shape.name(), shape.entries(map.info()));
@@ -280,7 +283,7 @@ public final class PlaneMaps implements AutoCloseable {
   public BpfSpec share(BpfSpec spec) {
     BpfSpec result = spec;
     Map<String, Integer> sizes = new HashMap<>();
-    for (Layout.MapShape shape : Layout.MAPS) {
+    for (MapShape shape : Layout.MAPS) {
       if (has(spec, shape)) {
         BpfMap map = map(shape.name());
         result = result.withMap(shape.name(shape.isWhole(map.info())), map);
@@ -306,59 +309,59 @@ public final class PlaneMaps implements AutoCloseable {
 
   /** The constants by their names in {@code include/maps.h}. */
   static Map<String, Long> constants(Map<String, Integer> sizes) {
-    int reals = sizes.getOrDefault("reals", 16);
+    int reals = sizes.getOrDefault(Layout.REALS_MAP, 16);
     Map<String, Long> constants = new HashMap<>();
-    constants.put("service_mask", sizes.getOrDefault("service_table", 16) - 1L);
-    constants.put("nat_mask", sizes.getOrDefault("nat_table", 16) - 1L);
-    constants.put("services_mask", sizes.getOrDefault("services", 16) - 1L);
-    constants.put("pool_mask", sizes.getOrDefault("pool", 16) - 1L);
+    constants.put("service_mask", sizes.getOrDefault(Layout.SERVICE_TABLE_MAP, 16) - 1L);
+    constants.put("nat_mask", sizes.getOrDefault(Layout.NAT_TABLE_MAP, 16) - 1L);
+    constants.put("services_mask", sizes.getOrDefault(Layout.SERVICES_MAP, 16) - 1L);
+    constants.put("pool_mask", sizes.getOrDefault(Layout.POOL_MAP, 16) - 1L);
     constants.put("real_mask", reals - 1L);
-    constants.put("traffic_row", (long) reals * Layout.TRAFFIC_BYTES);
-    constants.put("processor_mask", sizes.getOrDefault("traffic", 2 * reals) / reals - 2L);
-    constants.put("own_mask", sizes.getOrDefault("owns", 16) - 1L);
-    constants.put("lock_mask", sizes.getOrDefault("locks", 16) - 1L);
-    constants.put("conn_mask", sizes.getOrDefault("conns", 16) - 1L);
-    constants.put("presence_mask", sizes.getOrDefault("presence", 16) - 1L);
-    constants.put("way_flags_mask", sizes.getOrDefault("way_flags", 16) - 1L);
-    constants.put("embryo_mask", sizes.getOrDefault("embryos", 16) - 1L);
-    constants.put("client6_mask", sizes.getOrDefault("clients6", 16) - 1L);
-    constants.put("embryo6_mask", sizes.getOrDefault("embryos6", 16) - 1L);
-    constants.put("source_mask", sizes.getOrDefault("sources", 16) - 1L);
-    constants.put("given_mask", sizes.getOrDefault("given_ports", 16) - 1L);
-    constants.put("given_embryo_mask", sizes.getOrDefault("given_embryos", 16) - 1L);
-    constants.put("local_mask", sizes.getOrDefault("local_ports", 16) - 1L);
+    constants.put("traffic_row", (long) reals * Layout.Traffic.SIZE);
+    constants.put("processor_mask", sizes.getOrDefault(Layout.TRAFFIC_MAP, 2 * reals) / reals - 2L);
+    constants.put("own_mask", sizes.getOrDefault(Layout.OWNS_MAP, 16) - 1L);
+    constants.put("lock_mask", sizes.getOrDefault(Layout.LOCKS_MAP, 16) - 1L);
+    constants.put("conn_mask", sizes.getOrDefault(Layout.CONNS_MAP, 16) - 1L);
+    constants.put("presence_mask", sizes.getOrDefault(Layout.PRESENCE_MAP, 16) - 1L);
+    constants.put("way_flags_mask", sizes.getOrDefault(Layout.WAY_FLAGS_MAP, 16) - 1L);
+    constants.put("embryo_mask", sizes.getOrDefault(Layout.EMBRYOS_MAP, 16) - 1L);
+    constants.put("client6_mask", sizes.getOrDefault(Layout.CLIENTS6_MAP, 16) - 1L);
+    constants.put("embryo6_mask", sizes.getOrDefault(Layout.EMBRYOS6_MAP, 16) - 1L);
+    constants.put("source_mask", sizes.getOrDefault(Layout.SOURCES_MAP, 16) - 1L);
+    constants.put("given_mask", sizes.getOrDefault(Layout.GIVEN_PORTS_MAP, 16) - 1L);
+    constants.put("given_embryo_mask", sizes.getOrDefault(Layout.GIVEN_EMBRYOS_MAP, 16) - 1L);
+    constants.put("local_mask", sizes.getOrDefault(Layout.LOCAL_PORTS_MAP, 16) - 1L);
     return constants;
   }
 
   /** Entries of the tables by name. */
   public static Map<String, Integer> sizes(Options o) {
     Map<String, Integer> sizes = new LinkedHashMap<>();
-    sizes.put("service_table", ServiceIndex.bucketsFor(o.services()));
-    sizes.put("nat_table", ServiceIndex.bucketsFor(o.reals()));
+    sizes.put(Layout.SERVICE_TABLE_MAP, ServiceIndex.bucketsFor(o.services()));
+    sizes.put(Layout.NAT_TABLE_MAP, ServiceIndex.bucketsFor(o.reals()));
     int reals = KernelTables.power(o.reals() + 1);
-    sizes.put("services", KernelTables.power(o.services() + 1));
-    sizes.put("drops", KernelTables.power(o.services() + 1));
-    sizes.put("pool", KernelTables.power(o.poolPicks() / Layout.POOL_LINE));
-    sizes.put("reals", reals);
-    sizes.put("tunnels", reals);
-    sizes.put("loads", reals);
-    sizes.put("streaks", reals);
-    sizes.put("handshakes", Layout.HANDSHAKES);
-    sizes.put("busy_marks", Layout.OWN_SLOTS);
+    sizes.put(Layout.SERVICES_MAP, KernelTables.power(o.services() + 1));
+    sizes.put(Layout.DROPS_MAP, KernelTables.power(o.services() + 1));
+    sizes.put(Layout.POOL_MAP, KernelTables.power(o.poolPicks() / Layout.POOL_LINE));
+    sizes.put(Layout.REALS_MAP, reals);
+    sizes.put(Layout.TUNNELS_MAP, reals);
+    sizes.put(Layout.LOADS_MAP, reals);
+    sizes.put(Layout.STREAKS_MAP, reals);
+    sizes.put(Layout.HANDSHAKES_MAP, Layout.HANDSHAKES);
+    sizes.put(Layout.BUSY_MARKS_MAP, Layout.OWN_SLOTS);
     matchProcessors(sizes, Integer.highestOneBit(2 * OnlineCpus.limit() - 1));
     // Two places for each connection: then hardly any finds both of its sets full.
-    sizes.put("conns", 2 * o.connections() / Layout.WAYS);
-    sizes.put("embryos", o.embryonic() / Layout.WAYS);
+    sizes.put(Layout.CONNS_MAP, 2 * o.connections() / Layout.WAYS);
+    sizes.put(Layout.EMBRYOS_MAP, o.embryonic() / Layout.WAYS);
     // Two filters, a byte for each set, in words.
-    sizes.put("presence", 2 * (2 * o.connections() / Layout.WAYS) / Long.BYTES);
-    sizes.put("way_flags", KernelTables.power(2 * o.connections() / Long.SIZE));
-    sizes.put("block_flags", Layout.BLOCK_WORDS);
-    sizes.put("hints", o.connections() / Layout.WAYS);
+    sizes.put(Layout.PRESENCE_MAP, 2 * (2 * o.connections() / Layout.WAYS) / Long.BYTES);
+    sizes.put(Layout.WAY_FLAGS_MAP, KernelTables.power(2 * o.connections() / Long.SIZE));
+    sizes.put(Layout.BLOCK_FLAGS_MAP, Layout.BLOCK_WORDS);
+    sizes.put(Layout.HINTS_MAP, o.connections() / Layout.WAYS);
     matchIpv6(sizes, o.ipv6());
-    sizes.put("used_hops", Layout.USED_HOPS);
-    sizes.put("devices", Layout.DEVICES);
-    sizes.put("sources", o.fullNat() ? reals : UNUSED);
-    sizes.put("local_addresses", Layout.LOCALS);
+    sizes.put(Layout.USED_HOPS_MAP, Layout.USED_HOPS);
+    sizes.put(Layout.DEVICES_MAP, Layout.DEVICES);
+    sizes.put(Layout.SOURCES_MAP, o.fullNat() ? reals : UNUSED);
+    sizes.put(Layout.LOCAL_ADDRESSES_MAP, Layout.LOCALS);
     matchFullNat(sizes);
     return sizes;
   }
@@ -369,32 +372,34 @@ public final class PlaneMaps implements AutoCloseable {
    * @param processors a power of two; any that are added later share one more row of the totals
    */
   public static void matchProcessors(Map<String, Integer> sizes, int processors) {
-    sizes.put("traffic", Math.multiplyExact(sizes.getOrDefault("reals", 16), processors + 1));
-    sizes.put("owns", Layout.OWN_SLOTS * processors);
-    sizes.put("locks", LOCKS_PER_PROCESSOR * processors);
+    sizes.put(
+        Layout.TRAFFIC_MAP,
+        Math.multiplyExact(sizes.getOrDefault(Layout.REALS_MAP, 16), processors + 1));
+    sizes.put(Layout.OWNS_MAP, Layout.OWN_SLOTS * processors);
+    sizes.put(Layout.LOCKS_MAP, LOCKS_PER_PROCESSOR * processors);
   }
 
   /** How many processors have rows of their own. */
   public int processors() {
-    return (int) (owns.byteSize() / Layout.OWN_BYTES / Layout.OWN_SLOTS);
+    return (int) (owns.byteSize() / Layout.Own.SIZE / Layout.OWN_SLOTS);
   }
 
   /** Gives the tables of full NAT the sizes that belong to the others', if there is any. */
   static void matchFullNat(Map<String, Integer> sizes) {
-    boolean any = sizes.getOrDefault("sources", 0) > UNUSED;
-    int sets = sizes.getOrDefault("conns", 16);
-    sizes.put("sources", any ? sizes.getOrDefault("reals", 16) : UNUSED);
-    sizes.put("given_ports", any ? sets : UNUSED);
-    sizes.put("given_embryos", any ? sizes.getOrDefault("embryos", 16) : UNUSED);
+    boolean any = sizes.getOrDefault(Layout.SOURCES_MAP, 0) > UNUSED;
+    int sets = sizes.getOrDefault(Layout.CONNS_MAP, 16);
+    sizes.put(Layout.SOURCES_MAP, any ? sizes.getOrDefault(Layout.REALS_MAP, 16) : UNUSED);
+    sizes.put(Layout.GIVEN_PORTS_MAP, any ? sets : UNUSED);
+    sizes.put(Layout.GIVEN_EMBRYOS_MAP, any ? sizes.getOrDefault(Layout.EMBRYOS_MAP, 16) : UNUSED);
     int ports = any ? sets * Layout.WAYS / 2 : UNUSED;
-    sizes.put("local_ports", ports);
-    sizes.put("proxied_ports", ports);
+    sizes.put(Layout.LOCAL_PORTS_MAP, ports);
+    sizes.put(Layout.PROXIED_PORTS_MAP, ports);
   }
 
   /** Sizes the tables of IPv6 clients, which have an entry beside each of a connection. */
   static void matchIpv6(Map<String, Integer> sizes, boolean any) {
-    sizes.put("clients6", any ? sizes.getOrDefault("conns", 16) : UNUSED);
-    sizes.put("embryos6", any ? sizes.getOrDefault("embryos", 16) : UNUSED);
+    sizes.put(Layout.CLIENTS6_MAP, any ? sizes.getOrDefault(Layout.CONNS_MAP, 16) : UNUSED);
+    sizes.put(Layout.EMBRYOS6_MAP, any ? sizes.getOrDefault(Layout.EMBRYOS_MAP, 16) : UNUSED);
   }
 
   /** The memory that the tables of such a plane take. */
@@ -416,7 +421,7 @@ public final class PlaneMaps implements AutoCloseable {
       BpfFs fs, Path directory, Options options, Map<String, Integer> sizes) {
     Map<String, BpfMap> found = new LinkedHashMap<>();
     String obstacle = null;
-    for (Layout.MapShape shape : Layout.MAPS) {
+    for (MapShape shape : Layout.MAPS) {
       OptionalInt fd = fs.get(pin(directory, shape.pin()));
       if (fd.isPresent()) {
         BpfMap map = BpfMap.adopt(fd.getAsInt());
@@ -434,9 +439,10 @@ public final class PlaneMaps implements AutoCloseable {
     BpfMap config = found.get(Layout.CONFIG_MAP);
     if (obstacle == null && config != null) {
       MemorySegment c = config.mmap();
-      int version = c.get(JAVA_INT, Layout.CONFIG_LAYOUT);
-      if (c.get(JAVA_INT, Layout.CONFIG_MAGIC) != Layout.MAGIC || version != Layout.VERSION) {
-        obstacle = "its tables have layout " + version + ", ours have " + Layout.VERSION;
+      int version = c.get(JAVA_INT, Layout.Config.LAYOUT);
+      if (c.get(JAVA_INT, Layout.Config.MAGIC) != Layout.SLUICE_MAGIC
+          || version != Layout.SLUICE_LAYOUT) {
+        obstacle = "its tables have layout " + version + ", ours have " + Layout.SLUICE_LAYOUT;
       }
     }
     if (obstacle == null && MapSizes.suffices(found, sizes)) {
@@ -473,7 +479,7 @@ public final class PlaneMaps implements AutoCloseable {
   }
 
   private void pin(BpfFs fs, Path directory) {
-    for (Layout.MapShape shape : Layout.MAPS) {
+    for (MapShape shape : Layout.MAPS) {
       fs.pin(map(shape.name()).fd(), pin(directory, shape.pin()));
     }
     programs.pinnedIn(fs, directory);
@@ -495,18 +501,18 @@ public final class PlaneMaps implements AutoCloseable {
   }
 
   private PlaneMaps initialise() {
-    config.set(JAVA_INT, Layout.CONFIG_MAGIC, Layout.MAGIC);
-    config.set(JAVA_INT, Layout.CONFIG_LAYOUT, Layout.VERSION);
-    config.set(JAVA_LONG, Layout.CONFIG_SEED, ThreadLocalRandom.current().nextLong());
+    config.set(JAVA_INT, Layout.Config.MAGIC, Layout.SLUICE_MAGIC);
+    config.set(JAVA_INT, Layout.Config.LAYOUT, Layout.SLUICE_LAYOUT);
+    config.set(JAVA_LONG, Layout.Config.SEED, ThreadLocalRandom.current().nextLong());
     drawFactors();
     TableResizer.begin(this, 0);
-    TableDescription.ours().write(map(Layout.TABLE_DESCRIPTION).mmap());
+    TableDescription.ours().write(map(Layout.PORTRAIT_MAP).mmap());
     return this;
   }
 
   /** Draws the factors for the hashes of clients, which decide where connections lie. */
   public void drawFactors() {
-    for (long at = Layout.CONFIG_FACTORS; at < Layout.CONFIG_SETS_IN_USE; at += Long.BYTES) {
+    for (long at = Layout.Config.FACTOR; at < Layout.Config.SETS_IN_USE; at += Long.BYTES) {
       config.set(JAVA_LONG, at, ThreadLocalRandom.current().nextLong() | 1);
     }
   }
@@ -540,20 +546,21 @@ public final class PlaneMaps implements AutoCloseable {
 
   /** Whether there is room for the ports of full NAT. */
   public boolean hasFullNat() {
-    return sources.byteSize() == (long) realLimit() * Layout.SOURCE_BYTES;
+    return sources.byteSize() == (long) realLimit() * Layout.Source.SIZE;
   }
 
   /** Whether there is room for the addresses of IPv6 clients. */
   public boolean hasIpv6() {
-    return clients6.byteSize() == connections.byteSize();
+    return clients6.byteSize() / Layout.ClientSet.SIZE
+        == connections.byteSize() / Layout.ConnSet.SIZE;
   }
 
   public int serviceLimit() {
-    return (int) (services.byteSize() / Layout.SERVICE_BYTES);
+    return (int) (services.byteSize() / Layout.Service.SIZE);
   }
 
   public int realLimit() {
-    return (int) (reals.byteSize() / Layout.REAL_BYTES);
+    return (int) (reals.byteSize() / Layout.Real.SIZE);
   }
 
   @Override

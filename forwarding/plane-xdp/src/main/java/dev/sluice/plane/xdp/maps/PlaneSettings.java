@@ -37,7 +37,7 @@ public final class PlaneSettings {
    * Ends the wait for the connections of a migration that has failed, or whose daemon was killed.
    */
   public void endMigration() {
-    SharedMemory.changeBits(config, Layout.CONFIG_KNOBS, Layout.KNOB_MIGRATING, 0);
+    SharedMemory.changeBits(config, Layout.Config.KNOBS, Layout.KNOB_MIGRATING, 0);
   }
 
   public IpvsSysctls knobs() {
@@ -48,9 +48,9 @@ public final class PlaneSettings {
   public void set(IpvsSysctls next) {
     knobs = next;
     defence = Defence.of(next.defence(), availablePages(next.defence()));
-    config.set(JAVA_INT, Layout.CONFIG_CONN_REUSE_MODE, next.connReuseMode());
-    config.set(JAVA_INT, Layout.CONFIG_LBLC_EXPIRATION, jiffies(next.lblcExpirationSeconds()));
-    config.set(JAVA_INT, Layout.CONFIG_LBLCR_EXPIRATION, jiffies(next.lblcrExpirationSeconds()));
+    config.set(JAVA_INT, Layout.Config.CONN_REUSE_MODE, next.connReuseMode());
+    config.set(JAVA_INT, Layout.Config.LBLC_EXPIRATION, jiffies(next.lblcExpirationSeconds()));
+    config.set(JAVA_INT, Layout.Config.LBLCR_EXPIRATION, jiffies(next.lblcrExpirationSeconds()));
     writeDefence();
   }
 
@@ -78,16 +78,16 @@ public final class PlaneSettings {
       timeouts[state.number()] = state.timeoutSeconds(planeTimeouts) * jiffiesPerSecond;
     }
     for (int i = 0; i < timeouts.length; i++) {
-      config.set(JAVA_INT, Layout.CONFIG_TIMEOUT + i * 4L, timeouts[i]);
+      config.set(JAVA_INT, Layout.Config.TIMEOUT + i * 4L, timeouts[i]);
     }
-    config.set(JAVA_INT, Layout.CONFIG_SETTLE, Math.max(1, jiffiesPerSecond / 2));
+    config.set(JAVA_INT, Layout.Config.SETTLE, Math.max(1, jiffiesPerSecond / 2));
   }
 
   /** Any thread, without a lock: the programs' knob is the only copy. */
   public void awaitConnections(boolean awaited) {
     try {
       SharedMemory.changeBits(
-          config, Layout.CONFIG_KNOBS, Layout.KNOB_AWAITING, awaited ? Layout.KNOB_AWAITING : 0);
+          config, Layout.Config.KNOBS, Layout.KNOB_AWAITING, awaited ? Layout.KNOB_AWAITING : 0);
     } catch (IllegalStateException _) {
       // The plane was closed, and its tables are no longer mapped.
     }
@@ -95,8 +95,8 @@ public final class PlaneSettings {
 
   /** Whether the programs drop the segments that the host would reset. */
   public boolean awaitsConnections() {
-    long from = config.get(JAVA_LONG, Layout.CONFIG_AWAITING_FROM);
-    return (config.get(JAVA_INT, Layout.CONFIG_KNOBS) & Layout.KNOB_AWAITING) != 0
+    long from = config.get(JAVA_LONG, Layout.Config.AWAITING_FROM);
+    return (config.get(JAVA_INT, Layout.Config.KNOBS) & Layout.KNOB_AWAITING) != 0
         || (from != 0 && System.nanoTime() >= from);
   }
 
@@ -105,7 +105,7 @@ public final class PlaneSettings {
     try {
       config.set(
           JAVA_LONG,
-          Layout.CONFIG_AWAITING_FROM,
+          Layout.Config.AWAITING_FROM,
           holdResets || nanos == 0 ? nanos : nanos | Layout.AWAITING_NO_HOLD);
     } catch (IllegalStateException _) {
       // The plane was closed.
@@ -117,8 +117,8 @@ public final class PlaneSettings {
     int flags = knobs.flags() | secure;
     int others =
         Layout.KNOB_AWAITING | Layout.KNOB_MIGRATING | Layout.KNOB_SYNCED | Layout.KNOB_RECORDS;
-    SharedMemory.changeBits(config, Layout.CONFIG_KNOBS, ~others, flags);
-    config.set(JAVA_INT, Layout.CONFIG_DROP_RATE, defence.dropRate());
+    SharedMemory.changeBits(config, Layout.Config.KNOBS, ~others, flags);
+    config.set(JAVA_INT, Layout.Config.DROP_RATE, defence.dropRate());
   }
 
   /**
@@ -154,9 +154,9 @@ public final class PlaneSettings {
 
   /** Reads and clears {@code ports_crowded}. */
   public boolean pollPortsCrowded() {
-    boolean crowded = config.get(JAVA_INT, Layout.CONFIG_PORTS_CROWDED) != 0;
+    boolean crowded = config.get(JAVA_INT, Layout.Config.PORTS_CROWDED) != 0;
     if (crowded) {
-      config.set(JAVA_INT, Layout.CONFIG_PORTS_CROWDED, 0);
+      config.set(JAVA_INT, Layout.Config.PORTS_CROWDED, 0);
     }
     return crowded;
   }

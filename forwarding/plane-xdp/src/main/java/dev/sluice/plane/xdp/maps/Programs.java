@@ -54,26 +54,26 @@ public final class Programs implements AutoCloseable {
     /** At XDP: the first program, and IPv4's stages in the order of {@code include/hook.h}. */
     XDP(
         "sluice_xdp",
-        Layout.FAMILIES_XDP,
+        Layout.FAMILIES_XDP_MAP,
         Layout.PROGRAM_IPV4,
         List.of("sluice_xdp4", "sluice_xdp_icmp"),
         "sluice_xdp"),
     /** The same at tc. */
     TC(
         "sluice_tc",
-        Layout.FAMILIES_TC,
+        Layout.FAMILIES_TC_MAP,
         Layout.PROGRAM_IPV4,
         List.of("sluice_tc4", "sluice_tc_icmp", "sluice_tc")),
     /** IPv6's stages for {@link #XDP}. Without them the tail call fails, and the packet passes. */
     XDP6(
         "sluice_xdp",
-        Layout.FAMILIES_XDP,
+        Layout.FAMILIES_XDP_MAP,
         Layout.PROGRAM_IPV6,
         List.of("sluice_xdp6", "sluice_xdp_icmp6")),
     /** The same for {@link #TC}. */
     TC6(
         "sluice_tc",
-        Layout.FAMILIES_TC,
+        Layout.FAMILIES_TC_MAP,
         Layout.PROGRAM_IPV6,
         List.of("sluice_tc6", "sluice_tc_icmp6")),
     /** Behind XDP, on the same device; it leads to {@link #TC}. */
@@ -87,16 +87,19 @@ public final class Programs implements AutoCloseable {
     /** Asks conntrack for {@link #XDP}, behind its stages; kernels before 5.18 refuse it. */
     TRACKED_XDP(
         "sluice_tracked",
-        Layout.FAMILIES_XDP,
+        Layout.FAMILIES_XDP_MAP,
         Layout.PROGRAM_TRACKED,
         List.of("sluice_tracked_xdp")),
     /** Asks conntrack for {@link #TC}. */
     TRACKED_TC(
-        "sluice_tracked", Layout.FAMILIES_TC, Layout.PROGRAM_TRACKED, List.of("sluice_tracked_tc")),
+        "sluice_tracked",
+        Layout.FAMILIES_TC_MAP,
+        Layout.PROGRAM_TRACKED,
+        List.of("sluice_tracked_tc")),
     /** Full NAT for {@link #XDP}, behind its stages. */
     FULL_XDP(
         "sluice_xdp",
-        Layout.FAMILIES_XDP,
+        Layout.FAMILIES_XDP_MAP,
         Layout.PROGRAM_SOURCE,
         List.of(
             "sluice_xdp_source4",
@@ -107,7 +110,7 @@ public final class Programs implements AutoCloseable {
     /** Full NAT for {@link #TC}. */
     FULL_TC(
         "sluice_tc",
-        Layout.FAMILIES_TC,
+        Layout.FAMILIES_TC_MAP,
         Layout.PROGRAM_SOURCE,
         List.of(
             "sluice_tc_source4",
@@ -118,14 +121,14 @@ public final class Programs implements AutoCloseable {
     /** The SYN proxy for {@link #XDP}. Kernels before 6.0 refuse it. */
     PROXY_XDP(
         "sluice_xdp",
-        Layout.FAMILIES_XDP,
+        Layout.FAMILIES_XDP_MAP,
         Layout.PROGRAM_COOKIE,
         List.of(
             "sluice_xdp_cookie4", "sluice_xdp_cookie6", "sluice_xdp_call4", "sluice_xdp_call6")),
     /** The SYN proxy for {@link #TC}, and for both what becomes of a server's answer. */
     PROXY_TC(
         "sluice_tc",
-        Layout.FAMILIES_TC,
+        Layout.FAMILIES_TC_MAP,
         Layout.PROGRAM_COOKIE,
         List.of(
             "sluice_tc_cookie4",
@@ -139,13 +142,13 @@ public final class Programs implements AutoCloseable {
     /** Sends a refused SYN again, for {@link #XDP}. Kernels before 5.18 refuse it. */
     REPLAY_XDP(
         "sluice_xdp",
-        Layout.FAMILIES_XDP,
+        Layout.FAMILIES_XDP_MAP,
         Layout.PROGRAM_REPLAY,
         List.of("sluice_xdp_replay4", "sluice_xdp_replay6")),
     /** The same for {@link #TC}. */
     REPLAY_TC(
         "sluice_tc",
-        Layout.FAMILIES_TC,
+        Layout.FAMILIES_TC_MAP,
         Layout.PROGRAM_REPLAY,
         List.of("sluice_tc_replay4", "sluice_tc_replay6")),
     /** Makes the records of new connections for other directors. */
@@ -293,8 +296,8 @@ public final class Programs implements AutoCloseable {
       MemorySegment number = arena.allocateFrom(JAVA_INT, Layout.PROGRAM_IPV6);
       MemorySegment there = arena.allocate(JAVA_INT);
       ipv6 =
-          stagesMap(Layout.FAMILIES_XDP).lookup(number, there)
-              || stagesMap(Layout.FAMILIES_TC).lookup(number, there);
+          stagesMap(Layout.FAMILIES_XDP_MAP).lookup(number, there)
+              || stagesMap(Layout.FAMILIES_TC_MAP).lookup(number, there);
     }
   }
 

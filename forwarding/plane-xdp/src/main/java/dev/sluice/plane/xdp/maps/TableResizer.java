@@ -38,13 +38,6 @@ public final class TableResizer {
   /** Entries moved by one sweep, so that it takes some 50 ms at most. */
   private static final int MOVES_AT_ONCE = 100_000;
 
-  private static final int SETS_A_RUN = 64;
-
-  private static final int MOVE_BYTES = 16;
-  private static final int MOVE_SET = 0;
-  private static final int MOVE_SPILLED = 4;
-  private static final int MOVE_FORMER = 8;
-
   private final MemorySegment config;
   private final BpfProgram mover;
   private final int most;
@@ -69,7 +62,7 @@ public final class TableResizer {
     sparse = !maps.hasFullNat();
     config = maps.config;
     mover = maps.program("sluice_move");
-    most = (int) (maps.connections.byteSize() / Layout.SET_BYTES);
+    most = (int) (maps.connections.byteSize() / Layout.ConnSet.SIZE);
   }
 
   /** The value for a new plane whose table has so many sets. */
@@ -79,17 +72,17 @@ public final class TableResizer {
 
   /** Sets up a new plane that so many entries are migrated to. */
   public static void begin(PlaneMaps maps, long entries) {
-    int most = (int) (maps.connections.byteSize() / Layout.SET_BYTES);
+    int most = (int) (maps.connections.byteSize() / Layout.ConnSet.SIZE);
     int last = fitting((int) first(most) + 1, entries, most, !maps.hasFullNat()) - 1;
-    maps.config.set(JAVA_LONG, Layout.CONFIG_SETS_IN_USE, last);
+    maps.config.set(JAVA_LONG, Layout.Config.SETS_IN_USE, last);
     // A byte of each filter for a set: ConnectionFilter makes them larger.
-    maps.config.set(JAVA_INT, Layout.CONFIG_FILTER_BYTES, last);
-    maps.config.set(JAVA_INT, Layout.CONFIG_FILTER_BYTES + 4L, last);
+    maps.config.set(JAVA_INT, Layout.Config.FILTER_BYTES, last);
+    maps.config.set(JAVA_INT, Layout.Config.FILTER_BYTES + 4L, last);
   }
 
   /** Sets in use. */
   public int sets() {
-    return setsOf(config.get(JAVA_LONG, Layout.CONFIG_SETS_IN_USE));
+    return setsOf(config.get(JAVA_LONG, Layout.Config.SETS_IN_USE));
   }
 
   private static int setsOf(long setsInUse) {
@@ -111,8 +104,8 @@ public final class TableResizer {
 
   /** Once a second, before any sweep. */
   public void poll() {
-    long sets = SharedMemory.getLong(config, Layout.CONFIG_SETS_IN_USE);
-    long spilled = SharedMemory.getLong(config, Layout.CONFIG_SPILLED);
+    long sets = SharedMemory.getLong(config, Layout.Config.SETS_IN_USE);
+    long spilled = SharedMemory.getLong(config, Layout.Config.SPILLED);
     steady = sets == setsInUse;
     spillsSteady = steady && spilled == spills;
     setsInUse = sets;
@@ -137,25 +130,25 @@ public final class TableResizer {
 
   /** The sweep has found an entry in this set that belongs into another. */
   public void misplaced(long set) {
-    misplaced.set((int) (set / SETS_A_RUN));
+    misplaced.set((int) (set / Layout.SETS_AT_ONCE));
   }
 
   /** After a sweep that found so many entries. */
   public void tick(long entries) {
     int fitting = fitting(setsOf(setsInUse), entries, most, sparse);
     if (!isMoving() && fitting != setsOf(setsInUse)) {
-      SharedMemory.putLong(config, Layout.CONFIG_SETS_IN_USE, setsInUse << 32 | (fitting - 1));
-      misplaced.set(0, setsOf(setsInUse) / SETS_A_RUN);
+      SharedMemory.putLong(config, Layout.Config.SETS_IN_USE, setsInUse << 32 | (fitting - 1));
+      misplaced.set(0, setsOf(setsInUse) / Layout.SETS_AT_ONCE);
       var _ = move();
       return;
     }
     Moved moved = move();
     if (moved.all && steady && moved.former == 0 && isMoving()) {
-      SharedMemory.putLong(config, Layout.CONFIG_SETS_IN_USE, setsInUse & 0xffff_ffffL);
+      SharedMemory.putLong(config, Layout.Config.SETS_IN_USE, setsInUse & 0xffff_ffffL);
     }
     if (moved.all && spillsSteady && moved.spilled == 0 && spills != 0) {
       // Fails when there is one more: then a later sweep does it.
-      boolean _ = SharedMemory.swapLong(config, Layout.CONFIG_SPILLED, spills, 0);
+      boolean _ = SharedMemory.swapLong(config, Layout.Config.SPILLED, spills, 0);
     }
   }
 
@@ -164,17 +157,17 @@ public final class TableResizer {
 
   private Moved move() {
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment in = arena.allocate(MOVE_BYTES, 8);
-      MemorySegment out = arena.allocate(MOVE_BYTES, 8);
+      MemorySegment in = arena.allocate(Layout.Move.SIZE, 8);
+      MemorySegment out = arena.allocate(Layout.Move.SIZE, 8);
       int spilled = 0;
       int former = 0;
       int run = misplaced.nextSetBit(0);
       for (; run >= 0 && former < MOVES_AT_ONCE; run = misplaced.nextSetBit(run + 1)) {
-        in.set(JAVA_INT, MOVE_SET, run * SETS_A_RUN);
+        in.set(JAVA_INT, Layout.Move.SET, run * Layout.SETS_AT_ONCE);
         // For a repeated test run the kernel would wait two RCU grace periods.
         var _ = mover.testRun(in, out, MemorySegment.NULL, 1);
-        spilled += out.get(JAVA_INT, MOVE_SPILLED);
-        former += out.get(JAVA_INT, MOVE_FORMER);
+        spilled += out.get(JAVA_INT, Layout.Move.SPILLED);
+        former += out.get(JAVA_INT, Layout.Move.FORMER);
       }
       return new Moved(spilled, former, run < 0);
     }

@@ -43,7 +43,7 @@ public record Options(
   public static final int MOST_SERVICES = Layout.MAX_SERVICES - 1;
 
   /** So many real servers have a number in a connection's entry. */
-  public static final int MOST_REALS = Layout.MAX_REALS - 1;
+  public static final int MOST_REALS = Layout.REAL_MASK;
 
   public Options {
     interfaces = List.copyOf(interfaces);

@@ -59,7 +59,7 @@ public final class DefaultRoutes implements AutoCloseable {
   public DefaultRoutes(MemorySegment map, MemorySegment config, IntSupplier clock) {
     this.config = config;
     this.clock = clock;
-    int bytes = Layout.DEFAULT_ROUTE_BYTES;
+    int bytes = Layout.DefaultRoute.SIZE;
     families =
         List.of(
             new Family(map.asSlice(0, bytes), false), new Family(map.asSlice(bytes, bytes), true));
@@ -75,7 +75,7 @@ public final class DefaultRoutes implements AutoCloseable {
   /** Once a second, after the kernel's notifications were read. */
   public void tick() {
     ticksSinceReading++;
-    if (config.get(JAVA_INT, Layout.CONFIG_NAT) == 0) {
+    if (config.get(JAVA_INT, Layout.Config.NAT) == 0) {
       return;
     }
     if (ticksSinceReading > (changed ? restTicks : AUDIT_TICKS)) {
@@ -123,12 +123,12 @@ public final class DefaultRoutes implements AutoCloseable {
 
     void withdraw() {
       valid = false;
-      SharedMemory.putInt(record, Layout.DEFAULT_ROUTE_RENEWED, 0);
+      SharedMemory.putInt(record, Layout.DefaultRoute.RENEWED, 0);
     }
 
     void renew(int now) {
       if (valid) {
-        SharedMemory.putInt(record, Layout.DEFAULT_ROUTE_RENEWED, now);
+        SharedMemory.putInt(record, Layout.DefaultRoute.RENEWED, now);
       }
     }
 
@@ -148,10 +148,10 @@ public final class DefaultRoutes implements AutoCloseable {
       InetAddress standIn =
           ipv6 ? Addresses.ofHalves((long) free << 48, 1) : Addresses.ofBits(free << 16 | 1);
       SharedMemory.letProgramsPass();
-      AddressBytes.write(record, Layout.DEFAULT_ROUTE_STAND_IN, standIn);
-      record.set(JAVA_INT, Layout.DEFAULT_ROUTE_LONGEST, ipv6 ? LEAST_PATH_MTU6 : leastPathMtu());
-      write(Layout.DEFAULT_ROUTE_WIDE, wide);
-      write(Layout.DEFAULT_ROUTE_NARROW, narrow);
+      AddressBytes.write(record, Layout.DefaultRoute.STAND_IN, standIn);
+      record.set(JAVA_INT, Layout.DefaultRoute.LONGEST, ipv6 ? LEAST_PATH_MTU6 : leastPathMtu());
+      write(Layout.DefaultRoute.WIDE, wide);
+      write(Layout.DefaultRoute.NARROW, narrow);
       valid = true;
     }
 

@@ -54,7 +54,7 @@ public final class LocalAddresses {
     addresses = maps.localAddresses;
     // An adopted plane's connections may have addresses that no server has any more.
     for (int i = Layout.LOCALS - 1; i > 0 && end == 1; i--) {
-      long at = (long) i * Layout.ADDRESS_BYTES;
+      long at = (long) i * Layout.Address.SIZE;
       if ((addresses.get(JAVA_LONG, at) | addresses.get(JAVA_LONG, at + Long.BYTES)) != 0) {
         end = i + 1;
       }
@@ -83,30 +83,30 @@ public final class LocalAddresses {
 
   /** Lets the ports of a server go on in turn, as another plane gave them. */
   void turn(int real, int next) {
-    sources.set(JAVA_INT, line(real) + Layout.SOURCE_NEXT, next);
+    sources.set(JAVA_INT, line(real) + Layout.Source.NEXT, next);
   }
 
   /** Reads what a server of an adopted plane sees, so that nothing changes for it meanwhile. */
   synchronized FullNat adopt(int real, int family) {
     long line = line(real);
-    int range = sources.get(JAVA_INT, line + Layout.SOURCE_RANGE);
+    int range = sources.get(JAVA_INT, line + Layout.Source.RANGE);
     int first = range & 0xffff;
     int count = range >>> 16;
     List<InetAddress> row = new ArrayList<>();
     for (int i = first; i < first + count; i++) {
-      row.add(AddressBytes.read(addresses, (long) i * Layout.ADDRESS_BYTES, family));
+      row.add(AddressBytes.read(addresses, (long) i * Layout.Address.SIZE, family));
     }
     if (!row.isEmpty()) {
       rows.put(List.copyOf(row), first);
       ofReal.put(real, List.copyOf(row));
       end = Math.max(end, first + count);
     }
-    int tells = sources.get(JAVA_INT, line + Layout.SOURCE_TELLS);
+    int tells = sources.get(JAVA_INT, line + Layout.Source.TELLS);
     return new FullNat(row, tells < TELLS.size() ? TELLS.get(tells) : ClientAddress.HIDDEN);
   }
 
   private static long line(int real) {
-    return (long) real * Layout.SOURCE_BYTES;
+    return (long) real * Layout.Source.SIZE;
   }
 
   /**
@@ -124,9 +124,9 @@ public final class LocalAddresses {
     if (before == null) {
       // Another director may have begun at the first port, and the server remembers it.
       sources.set(
-          JAVA_INT, line + Layout.SOURCE_NEXT, ThreadLocalRandom.current().nextInt(1 << 16));
+          JAVA_INT, line + Layout.Source.NEXT, ThreadLocalRandom.current().nextInt(1 << 16));
     }
-    SharedMemory.putInt(sources, line + Layout.SOURCE_RANGE, first | local.size() << 16);
+    SharedMemory.putInt(sources, line + Layout.Source.RANGE, first | local.size() << 16);
     ofReal.put(real, List.copyOf(local));
   }
 
@@ -137,24 +137,24 @@ public final class LocalAddresses {
    */
   void write(int real, ClientAddress tells, int room, boolean narrow) {
     writeRoom(real, room, narrow);
-    SharedMemory.putInt(sources, line(real) + Layout.SOURCE_TELLS, TELLS.indexOf(tells));
+    SharedMemory.putInt(sources, line(real) + Layout.Source.TELLS, TELLS.indexOf(tells));
   }
 
   /** Lets a server see its clients themselves: NAT behind a SYN proxy. */
   void showClients(int real) {
     writeRoom(real, 0, false);
-    SharedMemory.putInt(sources, line(real) + Layout.SOURCE_TELLS, Layout.TELLS_SOURCE);
+    SharedMemory.putInt(sources, line(real) + Layout.Source.TELLS, Layout.TELLS_SOURCE);
   }
 
   /** The last byte of that word is the programs': {@code unstamped}. */
   private void writeRoom(int real, int room, boolean narrow) {
     SharedMemory.changeBits(
-        sources, line(real) + Layout.SOURCE_ROOM, 0xff_ffff, room | (narrow ? 1 << Short.SIZE : 0));
+        sources, line(real) + Layout.Source.ROOM, 0xff_ffff, room | (narrow ? 1 << Short.SIZE : 0));
   }
 
   /** Whether {@link #showClients} has been called for this server with full NAT. */
   public static boolean showsClients(PlaneMaps maps, int real) {
-    return maps.sources.get(JAVA_INT, line(real) + Layout.SOURCE_TELLS) == Layout.TELLS_SOURCE;
+    return maps.sources.get(JAVA_INT, line(real) + Layout.Source.TELLS) == Layout.TELLS_SOURCE;
   }
 
   /** The most bytes of a packet that this takes. */
@@ -175,7 +175,7 @@ public final class LocalAddresses {
   /** Forgets a server. */
   void forget(int real) {
     if (ofReal.remove(real) != null) {
-      sources.asSlice(line(real), Layout.SOURCE_BYTES).fill((byte) 0);
+      sources.asSlice(line(real), Layout.Source.SIZE).fill((byte) 0);
     }
   }
 
@@ -186,7 +186,7 @@ public final class LocalAddresses {
     }
     int first = free(local.size());
     for (int i = 0; i < local.size(); i++) {
-      AddressBytes.write(addresses, (long) (first + i) * Layout.ADDRESS_BYTES, local.get(i));
+      AddressBytes.write(addresses, (long) (first + i) * Layout.Address.SIZE, local.get(i));
     }
     rows.put(List.copyOf(local), first);
     return first;

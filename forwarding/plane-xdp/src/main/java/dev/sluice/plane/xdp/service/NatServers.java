@@ -26,7 +26,7 @@ final class NatServers {
   }
 
   private static long same(int real) {
-    return (long) real * Layout.LOAD_BYTES + Layout.LOAD_SAME;
+    return (long) real * Layout.Load.SIZE + Layout.Load.SAME;
   }
 
   /** Enters a server, whose replies are recognised from now on. */
@@ -67,6 +67,6 @@ final class NatServers {
   }
 
   private void count(int delta) {
-    SharedMemory.putInt(config, Layout.CONFIG_NAT, config.get(JAVA_INT, Layout.CONFIG_NAT) + delta);
+    SharedMemory.putInt(config, Layout.Config.NAT, config.get(JAVA_INT, Layout.Config.NAT) + delta);
   }
 }

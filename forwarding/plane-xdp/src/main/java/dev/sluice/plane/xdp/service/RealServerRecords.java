@@ -40,8 +40,8 @@ public final class RealServerRecords {
   /** Numbers from this on have had no server yet: all about them is 0, as the kernel made it. */
   private int fresh = 1;
 
-  private final RecordBuffer record = new RecordBuffer(Layout.REAL_BYTES);
-  private final RecordBuffer nextHop = new RecordBuffer(Layout.HOP_BYTES);
+  private final RecordBuffer record = new RecordBuffer(Layout.Real.SIZE);
+  private final RecordBuffer nextHop = new RecordBuffer(Layout.Hop.SIZE);
 
   /** The server whose record is being written; 0: none. */
   private int unfinished;
@@ -51,12 +51,12 @@ public final class RealServerRecords {
 
   public RealServerRecords(MemorySegment reals) {
     this.reals = reals;
-    this.limit = (int) (reals.byteSize() / Layout.REAL_BYTES);
+    this.limit = (int) (reals.byteSize() / Layout.Real.SIZE);
     used.set(0); // number 0 stays empty, so that a forgotten number is seen
   }
 
   private static long line(int real) {
-    return (long) real * Layout.REAL_BYTES;
+    return (long) real * Layout.Real.SIZE;
   }
 
   public int limit() {
@@ -102,24 +102,24 @@ public final class RealServerRecords {
             | full(real.method);
     int hopFlags = hopFlags(hop);
     record.clear();
-    station(record, Layout.REAL_PLAIN, hop);
+    station(record, Layout.Real.PLAIN, hop);
     record.putInt(
-        Layout.REAL_PLAIN + Layout.PLAIN_MTU,
+        Layout.Real.PLAIN + Layout.PlainHop.MTU,
         fastPathMtus(flags, real.method == ForwardingMethod.DR, hopFlags));
-    station(record, Layout.REAL_HOPS, hop);
-    record.putInt(Layout.REAL_HOPS + Layout.HOP_FLAGS, hopFlags);
+    station(record, Layout.Real.HOP, hop);
+    record.putInt(Layout.Real.HOP + Layout.Hop.FLAGS, hopFlags);
     InetAddress gateway = hop.gateway();
     if (gateway != null) {
-      record.put(Layout.REAL_GATEWAYS, gateway.getAddress());
+      record.put(Layout.Real.GATEWAY, gateway.getAddress());
     }
-    record.put(Layout.REAL_ADDRESS, real.key.address().getAddress());
-    record.putByte(Layout.REAL_FAMILY, AddressBytes.family(real.key.address()));
-    record.putShort(Layout.REAL_PORT, ServiceIndex.port(real.key.port()));
-    record.putByte(Layout.REAL_METHOD, number(real.method));
-    record.putByte(Layout.REAL_FLAGS, flags);
-    record.putByte(Layout.REAL_PAUSED, paused(real.lost));
-    record.putInt(Layout.REAL_SERVICE, service.number);
-    record.putInt(Layout.REAL_WEIGHT, real.weight);
+    record.put(Layout.Real.ADDRESS, real.key.address().getAddress());
+    record.putByte(Layout.Real.FAMILY, AddressBytes.family(real.key.address()));
+    record.putShort(Layout.Real.PORT, ServiceIndex.port(real.key.port()));
+    record.putByte(Layout.Real.METHOD, number(real.method));
+    record.putByte(Layout.Real.FLAGS, flags);
+    record.putByte(Layout.Real.PAUSED, paused(real.lost));
+    record.putInt(Layout.Real.SERVICE, service.number);
+    record.putInt(Layout.Real.WEIGHT, real.weight);
     record.copyTo(reals, line(real.number));
   }
 
@@ -138,7 +138,7 @@ public final class RealServerRecords {
 
   /** Sets the forwarding method. */
   void method(int real, ForwardingMethod method) {
-    reals.set(JAVA_BYTE, line(real) + Layout.REAL_METHOD, (byte) number(method));
+    reals.set(JAVA_BYTE, line(real) + Layout.Real.METHOD, (byte) number(method));
     flags(real, (flags(real) & ~Layout.REAL_FULL) | full(method));
     plain(real);
   }
@@ -146,7 +146,7 @@ public final class RealServerRecords {
   public ForwardingMethod method(int real) {
     return (flags(real) & Layout.REAL_FULL) != 0
         ? ForwardingMethod.FULLNAT
-        : numbered(reals.get(JAVA_BYTE, line(real) + Layout.REAL_METHOD));
+        : numbered(reals.get(JAVA_BYTE, line(real) + Layout.Real.METHOD));
   }
 
   /** The method with this number in the programs. */
@@ -170,7 +170,7 @@ public final class RealServerRecords {
   }
 
   void free(int real) {
-    reals.asSlice(line(real), Layout.REAL_BYTES).fill((byte) 0);
+    reals.asSlice(line(real), Layout.Real.SIZE).fill((byte) 0);
     used.clear(real);
     count--;
     lowest = Math.min(lowest, real);
@@ -195,30 +195,30 @@ public final class RealServerRecords {
    * @return whether it was open
    */
   boolean pause(int real) {
-    return SharedMemory.exchangeInt(reals, line(real) + Layout.REAL_PLAIN + Layout.PLAIN_MTU, 0)
+    return SharedMemory.exchangeInt(reals, line(real) + Layout.Real.PLAIN + Layout.PlainHop.MTU, 0)
         != 0;
   }
 
   public int flags(int real) {
-    return reals.get(JAVA_BYTE, line(real) + Layout.REAL_FLAGS) & 0xff;
+    return reals.get(JAVA_BYTE, line(real) + Layout.Real.FLAGS) & 0xff;
   }
 
   /** Who sees them sees all that was written before. */
   private void flags(int real, int flags) {
     VarHandle.releaseFence();
-    reals.set(JAVA_BYTE, line(real) + Layout.REAL_FLAGS, (byte) flags);
+    reals.set(JAVA_BYTE, line(real) + Layout.Real.FLAGS, (byte) flags);
   }
 
   int service(int real) {
-    return reals.get(JAVA_INT, line(real) + Layout.REAL_SERVICE);
+    return reals.get(JAVA_INT, line(real) + Layout.Real.SERVICE);
   }
 
   void weight(int real, int weight) {
-    reals.set(JAVA_INT, line(real) + Layout.REAL_WEIGHT, weight);
+    reals.set(JAVA_INT, line(real) + Layout.Real.WEIGHT, weight);
   }
 
   int weight(int real) {
-    return reals.get(JAVA_INT, line(real) + Layout.REAL_WEIGHT);
+    return reals.get(JAVA_INT, line(real) + Layout.Real.WEIGHT);
   }
 
   void removed(int real, boolean removed) {
@@ -230,7 +230,7 @@ public final class RealServerRecords {
   /** Sets whether it gets nobody new, not even persistent clients, and why. */
   void lost(int real, ServiceTable.Lost lost) {
     int others = flags(real) & ~(Layout.REAL_LOST | Layout.REAL_DRAINED | Layout.REAL_ENDED);
-    reals.set(JAVA_BYTE, line(real) + Layout.REAL_PAUSED, paused(lost));
+    reals.set(JAVA_BYTE, line(real) + Layout.Real.PAUSED, paused(lost));
     flags(real, others | lostFlags(lost));
     plain(real);
   }
@@ -256,7 +256,7 @@ public final class RealServerRecords {
   /** What {@link #lost} has set. */
   ServiceTable.Lost lost(int real) {
     int flags = flags(real);
-    if (reals.get(JAVA_BYTE, line(real) + Layout.REAL_PAUSED) != 0) {
+    if (reals.get(JAVA_BYTE, line(real) + Layout.Real.PAUSED) != 0) {
       return (flags & Layout.REAL_LOST) != 0
           ? ServiceTable.Lost.DRAINED_WITHOUT_SESSIONS
           : ServiceTable.Lost.PAUSED;
@@ -301,22 +301,22 @@ public final class RealServerRecords {
     if (real == unfinished) {
       return;
     }
-    long plain = line(real) + Layout.REAL_PLAIN;
+    long plain = line(real) + Layout.Real.PLAIN;
     int flags = flags(real);
     long hop =
-        line(real) + Layout.REAL_HOPS + ((flags & Layout.REAL_HOP) == 0 ? 0 : Layout.HOP_BYTES);
-    int hopFlags = reals.get(JAVA_INT, hop + Layout.HOP_FLAGS);
+        line(real) + Layout.Real.HOP + ((flags & Layout.REAL_HOP) == 0 ? 0 : Layout.Hop.SIZE);
+    int hopFlags = reals.get(JAVA_INT, hop + Layout.Hop.FLAGS);
     int mtus = fastPathMtus(flags, method(real) == ForwardingMethod.DR, hopFlags);
-    MemorySegment now = reals.asSlice(hop, Layout.HOP_FLAGS);
-    MemorySegment before = reals.asSlice(plain, Layout.HOP_FLAGS);
+    MemorySegment now = reals.asSlice(hop, Layout.Hop.FLAGS);
+    MemorySegment before = reals.asSlice(plain, Layout.Hop.FLAGS);
     if (now.mismatch(before) >= 0) {
-      boolean read = SharedMemory.exchangeInt(reals, plain + Layout.PLAIN_MTU, 0) != 0;
+      boolean read = SharedMemory.exchangeInt(reals, plain + Layout.PlainHop.MTU, 0) != 0;
       if (read) {
         SharedMemory.letProgramsPass();
       }
       before.copyFrom(now);
     }
-    SharedMemory.putInt(reals, plain + Layout.PLAIN_MTU, mtus);
+    SharedMemory.putInt(reals, plain + Layout.PlainHop.MTU, mtus);
   }
 
   /** The longest packets of the fast path, from XDP in the lower half and from tc; 0: none. */
@@ -336,8 +336,8 @@ public final class RealServerRecords {
     long at = line(real);
     return new RealKey(
         AddressBytes.read(
-            reals, at + Layout.REAL_ADDRESS, reals.get(JAVA_BYTE, at + Layout.REAL_FAMILY)),
-        ServiceIndex.port(reals.get(JAVA_SHORT, at + Layout.REAL_PORT) & 0xffff));
+            reals, at + Layout.Real.ADDRESS, reals.get(JAVA_BYTE, at + Layout.Real.FAMILY)),
+        ServiceIndex.port(reals.get(JAVA_SHORT, at + Layout.Real.PORT) & 0xffff));
   }
 
   /** Writes the hop that programs do not read now, then makes it the one they read. */
@@ -346,12 +346,12 @@ public final class RealServerRecords {
     boolean second = (flags & Layout.REAL_HOP) == 0;
     nextHop.clear();
     station(nextHop, 0, hop);
-    nextHop.putInt(Layout.HOP_FLAGS, hopFlags(hop));
-    nextHop.copyTo(reals, line(real) + Layout.REAL_HOPS + (second ? Layout.HOP_BYTES : 0));
+    nextHop.putInt(Layout.Hop.FLAGS, hopFlags(hop));
+    nextHop.copyTo(reals, line(real) + Layout.Real.HOP + (second ? Layout.Hop.SIZE : 0));
     InetAddress gateway = hop.gateway();
     if (gateway != null) {
-      long which = second ? Layout.ADDRESS_BYTES : 0;
-      AddressBytes.write(reals, line(real) + Layout.REAL_GATEWAYS + which, gateway);
+      long which = second ? Layout.Address.SIZE : 0;
+      AddressBytes.write(reals, line(real) + Layout.Real.GATEWAY + which, gateway);
     }
     flags(real, second ? flags | Layout.REAL_HOP : flags & ~Layout.REAL_HOP);
     plain(real);
@@ -362,11 +362,11 @@ public final class RealServerRecords {
     MacAddress mac = hop.mac();
     MacAddress source = hop.source();
     if (mac != null && source != null) {
-      draft.put(at + Layout.HOP_DST, mac.bytes());
-      draft.put(at + Layout.HOP_SRC, source.bytes());
+      draft.put(at + Layout.Hop.DST, mac.bytes());
+      draft.put(at + Layout.Hop.SRC, source.bytes());
     }
     if (hop.gateway() != null) {
-      draft.putInt(at + Layout.HOP_IFINDEX, hop.ifindex());
+      draft.putInt(at + Layout.Hop.IFINDEX, hop.ifindex());
     }
   }
 

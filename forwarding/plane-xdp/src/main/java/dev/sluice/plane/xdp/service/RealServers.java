@@ -126,7 +126,7 @@ final class RealServers {
    * a false alarm, and the next alarm would come later (stages/server_watch.h).
    */
   private void forgetFailedHandshakes(Real real) {
-    streaks.set(JAVA_INT, (long) real.number * Layout.STREAK_BYTES + Layout.STREAK_PENDING, 0);
+    streaks.set(JAVA_INT, (long) real.number * Layout.Streak.SIZE + Layout.Streak.PENDING, 0);
   }
 
   private void lost(Real real, ServiceTable.Lost lost) {

@@ -39,7 +39,7 @@ final class ScheduleRings {
   private final ScheduleMemory pool;
   private final int sequencePicks;
   private final Compatibility like;
-  private final RecordBuffer ring = new RecordBuffer(Layout.RING_BYTES);
+  private final RecordBuffer ring = new RecordBuffer(Layout.Ring.SIZE);
 
   ScheduleRings(
       MemorySegment services, ScheduleMemory pool, int sequencePicks, Compatibility like) {
@@ -50,11 +50,11 @@ final class ScheduleRings {
   }
 
   private static long line(int service) {
-    return (long) service * Layout.SERVICE_BYTES;
+    return (long) service * Layout.Service.SIZE;
   }
 
   private static long ring(int service, int which) {
-    return line(service) + Layout.SERVICE_RING + (long) which * Layout.RING_BYTES;
+    return line(service) + Layout.Service.RING + (long) which * Layout.Ring.SIZE;
   }
 
   /** The content of a ring. */
@@ -67,12 +67,12 @@ final class ScheduleRings {
 
   /** Takes the room that an adopted plane's service uses. */
   void adopt(Service service) {
-    service.activeRing = services.get(JAVA_INT, line(service.number) + Layout.SERVICE_ACTIVE) & 1;
+    service.activeRing = services.get(JAVA_INT, line(service.number) + Layout.Service.ACTIVE) & 1;
     long at = ring(service.number, service.activeRing);
-    int base = services.get(JAVA_INT, at + Layout.RING_BASE);
-    int picks = services.get(JAVA_INT, at + Layout.RING_PERIOD);
-    if (services.get(JAVA_INT, at + Layout.RING_POLICY) == Policy.SEQUENCE) {
-      picks += services.get(JAVA_INT, at + Layout.RING_PREAMBLE);
+    int base = services.get(JAVA_INT, at + Layout.Ring.BASE);
+    int picks = services.get(JAVA_INT, at + Layout.Ring.PERIOD);
+    if (services.get(JAVA_INT, at + Layout.Ring.POLICY) == Layout.POLICY_SEQUENCE) {
+      picks += services.get(JAVA_INT, at + Layout.Ring.PREAMBLE);
     }
     pool.reserve(base, picks);
     service.extents[service.activeRing] =
@@ -87,8 +87,8 @@ final class ScheduleRings {
       return roster;
     }
     long at = ring(service.number, service.activeRing);
-    long next = SharedMemory.getLong(services, at + Layout.RING_NEXT);
-    if (services.get(JAVA_INT, at + Layout.RING_POLICY) == Policy.SEQUENCE) {
+    long next = SharedMemory.getLong(services, at + Layout.Ring.NEXT);
+    if (services.get(JAVA_INT, at + Layout.Ring.POLICY) == Layout.POLICY_SEQUENCE) {
       return service.sequence.after(next, scheduler);
     }
     int last = (int) (next >>> 32) - 1;
@@ -123,14 +123,14 @@ final class ScheduleRings {
     service.roster = roster;
     int which = 1 - service.activeRing;
     pool.write(extent, content.numbers);
-    ring.putInt(Layout.RING_BASE, extent.base());
-    ring.putInt(Layout.RING_PREAMBLE, content.preamble);
-    ring.putInt(Layout.RING_PERIOD, content.period);
-    ring.putInt(Layout.RING_POLICY, content.policy);
-    ring.putLong(Layout.RING_NEXT, content.next);
+    ring.putInt(Layout.Ring.BASE, extent.base());
+    ring.putInt(Layout.Ring.PREAMBLE, content.preamble);
+    ring.putInt(Layout.Ring.PERIOD, content.period);
+    ring.putInt(Layout.Ring.POLICY, content.policy);
+    ring.putLong(Layout.Ring.NEXT, content.next);
     ring.copyTo(services, ring(service.number, which));
-    services.set(JAVA_INT, line(service.number) + Layout.SERVICE_TOP + which * 4L, content.top);
-    SharedMemory.putInt(services, line(service.number) + Layout.SERVICE_ACTIVE, which);
+    services.set(JAVA_INT, line(service.number) + Layout.Service.TOP + which * 4L, content.top);
+    SharedMemory.putInt(services, line(service.number) + Layout.Service.ACTIVE, which);
     if (extent.length() == 0 || extent.base() != before.base()) {
       pool.release(before);
     }
@@ -155,7 +155,7 @@ final class ScheduleRings {
 
   private Content content(Service service, ServerOrder<RealKey> roster) {
     int policy = Policy.of(service.kind, service.scheduling, service.key.protocol(), like);
-    int hash = policy | (repeats(service) ? Policy.REPEATS : 0);
+    int hash = policy | (repeats(service) ? Layout.POLICY_REPEATS : 0);
     service.sequence = Sequence.none();
     return switch (service.kind) {
       case RR, WRR -> turns(service, roster);
@@ -185,7 +185,8 @@ final class ScheduleRings {
       for (int i = 0; i < picks.length; i++) {
         picks[i] = number(service, sequence.picks().get(i));
       }
-      return new Content(Policy.SEQUENCE, sequence.preamble(), picks, sequence.period(), 0, 0);
+      return new Content(
+          Layout.POLICY_SEQUENCE, sequence.preamble(), picks, sequence.period(), 0, 0);
     }
     return looking(service, scheduler);
   }

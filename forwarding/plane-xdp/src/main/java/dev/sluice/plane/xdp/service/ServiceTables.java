@@ -80,11 +80,12 @@ public final class ServiceTables {
     this.rings =
         new ScheduleRings(maps.services, pool, options.ringPicks(), options.compatibility());
     this.capacity = new CapacityCheck(realLines, pool, maps.hasFullNat());
-    this.access = new AccessLists(maps.map("access"), maps.adopted());
+    this.access = new AccessLists(maps.map(Layout.ACCESS_MAP), maps.adopted());
     this.ipsec = new Ipsec(policies, access);
     this.ipv6 = new Ipv6Stages(maps);
     this.forwarding = new ServerForwarding(maps, realLines, hops, ipsec);
-    this.reals = new RealServers(realLines, forwarding, counting, maps.map("streaks").mmap());
+    this.reals =
+        new RealServers(realLines, forwarding, counting, maps.map(Layout.STREAKS_MAP).mmap());
     this.servers = new ServerChange(lines, rings, reals, options.compatibility());
     this.wildcards = new WildcardServices(maps, realLines, ipsec);
     if (maps.adopted()) {

@@ -41,8 +41,8 @@ public final class TrafficCounters {
   public TrafficCounters(PlaneMaps maps) {
     traffic = maps.traffic;
     reals = maps.reals;
-    row = maps.realLimit() * (long) Layout.TRAFFIC_BYTES;
-    counters = maps.map("counters");
+    row = maps.realLimit() * (long) Layout.Traffic.SIZE;
+    counters = maps.map(Layout.COUNTERS_MAP);
     loads = maps.loads;
     services = maps.services;
     drops = maps.drops;
@@ -57,39 +57,39 @@ public final class TrafficCounters {
   /** Connections, packets and bytes of a real server. */
   public Counters ofReal(int real) {
     return new Counters(
-        total(real, Layout.TRAFFIC_CONNECTIONS),
+        total(real, Layout.Traffic.CONNECTIONS),
         inPackets(real),
-        total(real, Layout.TRAFFIC_OUT_PACKETS),
-        total(real, Layout.TRAFFIC_BYTES_IN),
-        total(real, Layout.TRAFFIC_OUT_BYTES));
+        total(real, Layout.Traffic.OUT_PACKETS),
+        total(real, Layout.Traffic.BYTES),
+        total(real, Layout.Traffic.OUT_BYTES));
   }
 
   /** A number that changes with every counted packet of a real server. */
   public long movement(int real) {
     long sum = 0;
-    long at = (long) real * Layout.TRAFFIC_BYTES;
+    long at = (long) real * Layout.Traffic.SIZE;
     for (; at < traffic.byteSize(); at += row) {
       sum +=
-          SharedMemory.getLong(traffic, at + Layout.TRAFFIC_PACKETS)
-              + SharedMemory.getLong(traffic, at + Layout.TRAFFIC_FAST_PACKETS)
-              + SharedMemory.getLong(traffic, at + Layout.TRAFFIC_OUT_PACKETS);
+          SharedMemory.getLong(traffic, at + Layout.Traffic.PACKETS)
+              + SharedMemory.getLong(traffic, at + Layout.Traffic.FAST_PACKETS)
+              + SharedMemory.getLong(traffic, at + Layout.Traffic.OUT_PACKETS);
     }
     return sum;
   }
 
   /** Connections of a real server alone. */
   public long connections(int real) {
-    return total(real, Layout.TRAFFIC_CONNECTIONS);
+    return total(real, Layout.Traffic.CONNECTIONS);
   }
 
   /** The packets that clients have sent to a real server. */
   public long inPackets(int real) {
-    return total(real, Layout.TRAFFIC_PACKETS) + total(real, Layout.TRAFFIC_FAST_PACKETS);
+    return total(real, Layout.Traffic.PACKETS) + total(real, Layout.Traffic.FAST_PACKETS);
   }
 
   private long total(int real, int field) {
     long sum = 0;
-    long at = (long) real * Layout.TRAFFIC_BYTES + field;
+    long at = (long) real * Layout.Traffic.SIZE + field;
     for (; at < traffic.byteSize(); at += row) {
       sum += SharedMemory.getLong(traffic, at);
     }
@@ -98,20 +98,20 @@ public final class TrafficCounters {
 
   /** The counts of a service's removed servers. */
   public Counters retired(int service) {
-    long at = (long) service * Layout.SERVICE_BYTES;
+    long at = (long) service * Layout.Service.SIZE;
     return new Counters(
-        SharedMemory.getLong(services, at + Layout.SERVICE_RETIRED_CONNECTIONS),
-        SharedMemory.getLong(services, at + Layout.SERVICE_RETIRED_PACKETS),
-        SharedMemory.getLong(services, at + Layout.SERVICE_RETIRED_OUT_PACKETS),
-        SharedMemory.getLong(services, at + Layout.SERVICE_RETIRED_BYTES),
-        SharedMemory.getLong(services, at + Layout.SERVICE_RETIRED_OUT_BYTES));
+        SharedMemory.getLong(services, at + Layout.Service.RETIRED_CONNECTIONS),
+        SharedMemory.getLong(services, at + Layout.Service.RETIRED_PACKETS),
+        SharedMemory.getLong(services, at + Layout.Service.RETIRED_OUT_PACKETS),
+        SharedMemory.getLong(services, at + Layout.Service.RETIRED_BYTES),
+        SharedMemory.getLong(services, at + Layout.Service.RETIRED_OUT_BYTES));
   }
 
   /** A service's packets that were dropped, by the verdict's label; most have none. */
   public Map<String, Long> drops(int service) {
     held.collectService(service);
     Map<String, Long> result = Map.of();
-    long at = (long) service * Layout.DROPS_BYTES;
+    long at = (long) service * Layout.Drops.SIZE;
     for (Verdict v : DROPPED) {
       long packets = SharedMemory.getLong(drops, at + (long) v.number() * Long.BYTES);
       if (packets > 0) {
@@ -126,7 +126,7 @@ public final class TrafficCounters {
   public long dropped(int service) {
     held.collectService(service);
     long sum = 0;
-    long at = (long) service * Layout.DROPS_BYTES;
+    long at = (long) service * Layout.Drops.SIZE;
     for (Verdict v : DROPPED) {
       sum += SharedMemory.getLong(drops, at + (long) v.number() * Long.BYTES);
     }
@@ -136,17 +136,17 @@ public final class TrafficCounters {
   /** A service's packets that full NAT dropped for lack of a local port. */
   public long droppedWithoutPort(int service) {
     held.collectService(service);
-    long at = (long) service * Layout.DROPS_BYTES;
+    long at = (long) service * Layout.Drops.SIZE;
     return SharedMemory.getLong(drops, at + (long) Verdict.NO_PORT.number() * Long.BYTES);
   }
 
   private void addRetired(int service, Counters c, int sign) {
-    long at = (long) service * Layout.SERVICE_BYTES;
-    SharedMemory.addLong(services, at + Layout.SERVICE_RETIRED_CONNECTIONS, sign * c.connections());
-    SharedMemory.addLong(services, at + Layout.SERVICE_RETIRED_PACKETS, sign * c.inPackets());
-    SharedMemory.addLong(services, at + Layout.SERVICE_RETIRED_BYTES, sign * c.inBytes());
-    SharedMemory.addLong(services, at + Layout.SERVICE_RETIRED_OUT_PACKETS, sign * c.outPackets());
-    SharedMemory.addLong(services, at + Layout.SERVICE_RETIRED_OUT_BYTES, sign * c.outBytes());
+    long at = (long) service * Layout.Service.SIZE;
+    SharedMemory.addLong(services, at + Layout.Service.RETIRED_CONNECTIONS, sign * c.connections());
+    SharedMemory.addLong(services, at + Layout.Service.RETIRED_PACKETS, sign * c.inPackets());
+    SharedMemory.addLong(services, at + Layout.Service.RETIRED_BYTES, sign * c.inBytes());
+    SharedMemory.addLong(services, at + Layout.Service.RETIRED_OUT_PACKETS, sign * c.outPackets());
+    SharedMemory.addLong(services, at + Layout.Service.RETIRED_OUT_BYTES, sign * c.outBytes());
   }
 
   /** Moves a server's totals to its service and starts them at 0. */
@@ -158,13 +158,13 @@ public final class TrafficCounters {
   /** Starts a returning service at 0, whatever its removed servers have counted. */
   void restart(Service service) {
     held.collectService(service.number);
-    long at = (long) service.number * Layout.SERVICE_BYTES;
-    services.set(JAVA_LONG, at + Layout.SERVICE_RETIRED_CONNECTIONS, 0);
-    services.set(JAVA_LONG, at + Layout.SERVICE_RETIRED_PACKETS, 0);
-    services.set(JAVA_LONG, at + Layout.SERVICE_RETIRED_BYTES, 0);
-    services.set(JAVA_LONG, at + Layout.SERVICE_RETIRED_OUT_PACKETS, 0);
-    services.set(JAVA_LONG, at + Layout.SERVICE_RETIRED_OUT_BYTES, 0);
-    drops.asSlice((long) service.number * Layout.DROPS_BYTES, Layout.DROPS_BYTES).fill((byte) 0);
+    long at = (long) service.number * Layout.Service.SIZE;
+    services.set(JAVA_LONG, at + Layout.Service.RETIRED_CONNECTIONS, 0);
+    services.set(JAVA_LONG, at + Layout.Service.RETIRED_PACKETS, 0);
+    services.set(JAVA_LONG, at + Layout.Service.RETIRED_BYTES, 0);
+    services.set(JAVA_LONG, at + Layout.Service.RETIRED_OUT_PACKETS, 0);
+    services.set(JAVA_LONG, at + Layout.Service.RETIRED_OUT_BYTES, 0);
+    drops.asSlice((long) service.number * Layout.Drops.SIZE, Layout.Drops.SIZE).fill((byte) 0);
     for (int real : service.allReals().keySet()) {
       addRetired(service.number, ofReal(real), -1);
     }
@@ -173,21 +173,21 @@ public final class TrafficCounters {
   /** Starts a server's totals at 0; {@link #verdicts} remember them. */
   void clear(int real) {
     SharedMemory.addLong(
-        traffic, Layout.TRAFFIC_FAST_PACKETS, total(real, Layout.TRAFFIC_FAST_PACKETS));
-    long at = (long) real * Layout.TRAFFIC_BYTES;
+        traffic, Layout.Traffic.FAST_PACKETS, total(real, Layout.Traffic.FAST_PACKETS));
+    long at = (long) real * Layout.Traffic.SIZE;
     for (; at < traffic.byteSize(); at += row) {
-      traffic.asSlice(at, Layout.TRAFFIC_BYTES).fill((byte) 0);
+      traffic.asSlice(at, Layout.Traffic.SIZE).fill((byte) 0);
     }
   }
 
   /** Connections that count as active. */
   public int active(int real) {
-    return (int) load(real, Layout.LOAD_ACTIVE);
+    return (int) load(real, Layout.Load.ACTIVE);
   }
 
   /** All other connections. */
   public int inactive(int real) {
-    return (int) load(real, Layout.LOAD_INACTIVE);
+    return (int) load(real, Layout.Load.INACTIVE);
   }
 
   public boolean hasEntries(int real) {
@@ -198,16 +198,16 @@ public final class TrafficCounters {
    * When the server is overloaded (docs/development/ipvs.md#thresholds); {@code upper} 0: never.
    */
   void thresholds(int real, int upper, int lower) {
-    long at = (long) real * Layout.LOAD_BYTES;
-    SharedMemory.putInt(loads, at + Layout.LOAD_LOWER, lower > 0 ? lower : upper - upper / 4);
-    SharedMemory.putInt(loads, at + Layout.LOAD_UPPER, upper);
+    long at = (long) real * Layout.Load.SIZE;
+    SharedMemory.putInt(loads, at + Layout.Load.LOWER, lower > 0 ? lower : upper - upper / 4);
+    SharedMemory.putInt(loads, at + Layout.Load.UPPER, upper);
     boolean overloaded = upper > 0 && active(real) + inactive(real) >= upper;
-    SharedMemory.putInt(loads, at + Layout.LOAD_OVERLOADED, overloaded ? 1 : 0);
+    SharedMemory.putInt(loads, at + Layout.Load.OVERLOADED, overloaded ? 1 : 0);
   }
 
   private long load(int real, int field) {
     held.collectServer(real);
-    return Math.max(0, SharedMemory.getLong(loads, (long) real * Layout.LOAD_BYTES + field));
+    return Math.max(0, SharedMemory.getLong(loads, (long) real * Layout.Load.SIZE + field));
   }
 
   /** Packets by verdict. */
@@ -222,10 +222,10 @@ public final class TrafficCounters {
 
   /** Packets of the fast path, which has no time to count its verdict as well. */
   private long fastPath() {
-    long sum = total(0, Layout.TRAFFIC_FAST_PACKETS);
-    for (int real = 1; real < reals.byteSize() / Layout.REAL_BYTES; real++) {
-      int flags = reals.get(JAVA_BYTE, (long) real * Layout.REAL_BYTES + Layout.REAL_FLAGS);
-      sum += (flags & Layout.REAL_USED) == 0 ? 0 : total(real, Layout.TRAFFIC_FAST_PACKETS);
+    long sum = total(0, Layout.Traffic.FAST_PACKETS);
+    for (int real = 1; real < reals.byteSize() / Layout.Real.SIZE; real++) {
+      int flags = reals.get(JAVA_BYTE, (long) real * Layout.Real.SIZE + Layout.Real.FLAGS);
+      sum += (flags & Layout.REAL_USED) == 0 ? 0 : total(real, Layout.Traffic.FAST_PACKETS);
     }
     return sum;
   }

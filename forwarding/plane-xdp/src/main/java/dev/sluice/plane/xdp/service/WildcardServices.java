@@ -79,13 +79,13 @@ final class WildcardServices {
     }
     if (!inUse.equals(rules) || !numbers.equals(written)) {
       // None while they change: a packet must not see half of one.
-      SharedMemory.putInt(maps.config, Layout.CONFIG_RULES, 0);
+      SharedMemory.putInt(maps.config, Layout.Config.RULES, 0);
       SharedMemory.letProgramsPass();
       for (int i = 0; i < inUse.size(); i++) {
         rule(i, inUse.get(i), numbers.get(2 * i), numbers.get(2 * i + 1));
       }
       SharedMemory.letProgramsPass();
-      SharedMemory.putInt(maps.config, Layout.CONFIG_RULES, inUse.size());
+      SharedMemory.putInt(maps.config, Layout.Config.RULES, inUse.size());
       rules = inUse;
       written = List.copyOf(numbers);
     }
@@ -126,7 +126,7 @@ final class WildcardServices {
     boolean ftp =
         s.persistence.timeoutSeconds() > 0
             && (hasFtpPort(s.key) || rules.stream().anyMatch(r -> isForFtp(r, s.key)));
-    long at = (long) s.number * Layout.SERVICE_BYTES + Layout.SERVICE_FTP;
+    long at = (long) s.number * Layout.Service.SIZE + Layout.Service.FTP;
     maps.services.set(JAVA_BYTE, at, (byte) (ftp ? 1 : 0));
   }
 
@@ -168,16 +168,16 @@ final class WildcardServices {
             | (tracked ? Layout.FEATURE_TRACKED : 0)
             | (published ? Layout.FEATURE_PUBLISHED : 0)
             | (ipsec.rules().isEmpty() ? 0 : Layout.FEATURE_IPSEC);
-    SharedMemory.putInt(maps.config, Layout.CONFIG_FEATURES, bits);
+    SharedMemory.putInt(maps.config, Layout.Config.FEATURES, bits);
     lines.fastPath((bits & Layout.NO_FAST_PATH) == 0);
   }
 
   /** Writes which ports full NAT may use. */
   void ports(PortRange ports) {
-    maps.config.set(JAVA_SHORT, Layout.CONFIG_FIRST_PORT, (short) PortRange.FIRST);
-    maps.config.set(JAVA_SHORT, Layout.CONFIG_GAP_FROM, (short) ports.gapFrom());
-    maps.config.set(JAVA_SHORT, Layout.CONFIG_GAP, (short) ports.gap());
-    SharedMemory.putInt(maps.config, Layout.CONFIG_PORTS, ports.count());
+    maps.config.set(JAVA_SHORT, Layout.Config.FIRST_PORT, (short) PortRange.FIRST);
+    maps.config.set(JAVA_SHORT, Layout.Config.GAP_FROM, (short) ports.gapFrom());
+    maps.config.set(JAVA_SHORT, Layout.Config.GAP, (short) ports.gap());
+    SharedMemory.putInt(maps.config, Layout.Config.PORTS, ports.count());
   }
 
   /**
@@ -187,7 +187,7 @@ final class WildcardServices {
   void writeCommon(Collection<Service> services) {
     int common = Math.min(timeout(ConnectionState.ESTABLISHED), timeout(ConnectionState.UDP));
     int own = services.stream().mapToInt(WildcardServices::shortestTimeout).min().orElse(common);
-    SharedMemory.putInt(maps.config, Layout.CONFIG_COMMON, Math.min(common, own));
+    SharedMemory.putInt(maps.config, Layout.Config.COMMON, Math.min(common, own));
   }
 
   private static int shortestTimeout(Service service) {
@@ -200,7 +200,7 @@ final class WildcardServices {
   }
 
   private int timeout(ConnectionState state) {
-    return maps.config.get(JAVA_INT, Layout.CONFIG_TIMEOUT + state.number() * 4L);
+    return maps.config.get(JAVA_INT, Layout.Config.TIMEOUT + state.number() * 4L);
   }
 
   /** 0: anywhere; -1: there is no such device now, so nothing fits. */
@@ -217,18 +217,18 @@ final class WildcardServices {
   }
 
   private void rule(int place, MarkRule r, int service, int ifindex) {
-    long at = (long) place * Layout.RULE_BYTES;
-    MemorySegment line = maps.rules.asSlice(at, Layout.RULE_BYTES);
+    long at = (long) place * Layout.Rule.SIZE;
+    MemorySegment line = maps.rules.asSlice(at, Layout.Rule.SIZE);
     line.fill((byte) 0);
-    line.set(JAVA_INT, Layout.RULE_SERVICE, service);
-    line.set(JAVA_INT, Layout.RULE_IFINDEX, ifindex);
-    prefix(line, Layout.RULE_SOURCE, Layout.RULE_SOURCE_MASK, r.source());
-    prefix(line, Layout.RULE_DESTINATION, Layout.RULE_DESTINATION_MASK, r.destination());
-    ports(line, Layout.RULE_SOURCE_PORTS, r.sourcePorts());
-    ports(line, Layout.RULE_DESTINATION_PORTS, r.destinationPorts());
+    line.set(JAVA_INT, Layout.Rule.SERVICE, service);
+    line.set(JAVA_INT, Layout.Rule.IFINDEX, ifindex);
+    prefix(line, Layout.Rule.SOURCE, Layout.Rule.SOURCE_MASK, r.source());
+    prefix(line, Layout.Rule.DESTINATION, Layout.Rule.DESTINATION_MASK, r.destination());
+    ports(line, Layout.Rule.SOURCE_PORTS, r.sourcePorts());
+    ports(line, Layout.Rule.DESTINATION_PORTS, r.destinationPorts());
     Protocol protocol = r.protocol();
-    line.set(JAVA_BYTE, Layout.RULE_PROTOCOL, (byte) (protocol == null ? 0 : protocol.number()));
-    line.set(JAVA_BYTE, Layout.RULE_FAMILY, (byte) r.ipVersion());
+    line.set(JAVA_BYTE, Layout.Rule.PROTOCOL, (byte) (protocol == null ? 0 : protocol.number()));
+    line.set(JAVA_BYTE, Layout.Rule.FAMILY, (byte) r.ipVersion());
   }
 
   private static void prefix(

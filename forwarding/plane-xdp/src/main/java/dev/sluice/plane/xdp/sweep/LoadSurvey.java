@@ -43,9 +43,9 @@ final class LoadSurvey {
 
   /** Includes all records in use, also those of removed services and servers. */
   void recordsChanged() {
-    serverLimit = limit(maps.reals, Layout.REAL_BYTES, Layout.REAL_FLAGS, Layout.REAL_USED);
+    serverLimit = limit(maps.reals, Layout.Real.SIZE, Layout.Real.FLAGS, Layout.REAL_USED);
     serviceLimit =
-        limit(maps.services, Layout.SERVICE_BYTES, Layout.SERVICE_FLAGS, Layout.SERVICE_USED);
+        limit(maps.services, Layout.Service.SIZE, Layout.Service.FLAGS, Layout.SERVICE_USED);
   }
 
   private static int limit(MemorySegment records, int bytes, int flagsAt, int used) {
@@ -71,15 +71,15 @@ final class LoadSurvey {
     long before = loadHash;
     loadHash = 0;
     for (int real = 1; real < serverLimit; real++) {
-      long at = (long) real * Layout.LOAD_BYTES;
-      long active = maps.loads.get(JAVA_LONG, at + Layout.LOAD_ACTIVE);
-      long inactive = maps.loads.get(JAVA_LONG, at + Layout.LOAD_INACTIVE);
+      long at = (long) real * Layout.Load.SIZE;
+      long active = maps.loads.get(JAVA_LONG, at + Layout.Load.ACTIVE);
+      long inactive = maps.loads.get(JAVA_LONG, at + Layout.Load.INACTIVE);
       if ((active | inactive) != 0) {
         connections += active + inactive;
         loadHash = ((loadHash * MIX + real) * MIX + active) * MIX + inactive;
         loadedServers.set(real);
         loadedServices.set(
-            maps.reals.get(JAVA_INT, (long) real * Layout.REAL_BYTES + Layout.REAL_SERVICE));
+            maps.reals.get(JAVA_INT, (long) real * Layout.Real.SIZE + Layout.Real.SERVICE));
       }
     }
     loadChanged = loadHash != before;
@@ -91,19 +91,19 @@ final class LoadSurvey {
     shortestPersistence = Integer.MAX_VALUE;
     long hash = 0;
     for (int service = 1; service < serviceLimit; service++) {
-      long at = (long) service * Layout.SERVICE_BYTES;
-      int persistence = maps.services.get(JAVA_INT, at + Layout.SERVICE_PERSISTENCE);
+      long at = (long) service * Layout.Service.SIZE;
+      int persistence = maps.services.get(JAVA_INT, at + Layout.Service.PERSISTENCE);
       if (persistence > 0) {
         shortestPersistence = Math.min(shortestPersistence, persistence);
         hash = (hash * MIX + service) * MIX + persistence;
       }
-      int flags = maps.services.get(JAVA_INT, at + Layout.SERVICE_FLAGS);
+      int flags = maps.services.get(JAVA_INT, at + Layout.Service.FLAGS);
       for (int i = 0; (flags & Layout.SERVICE_OWN_TIMES) != 0 && i < OWN_TIMEOUTS; i++) {
-        int timeout = maps.services.get(JAVA_INT, at + Layout.SERVICE_OWN_TIME + i * 4L);
+        int timeout = maps.services.get(JAVA_INT, at + Layout.Service.OWN_TIME + i * 4L);
         hash = (hash * MIX + service) * MIX + timeout;
       }
       // These two kinds forward packets without an entry.
-      boolean hashed = maps.services.get(JAVA_INT, at + Layout.SERVICE_HASHED) != 0;
+      boolean hashed = maps.services.get(JAVA_INT, at + Layout.Service.HASHED) != 0;
       boolean onePacket = (flags & Layout.SERVICE_ONE_PACKET) != 0;
       flooded |= hashed;
       if (pollDrops(service) || hashed || onePacket || service % ROUND_TICKS == round) {
@@ -116,8 +116,8 @@ final class LoadSurvey {
 
   private boolean pollDrops(int service) {
     long sum = 0;
-    for (int at = 0; at < Layout.DROPS_BYTES; at += Long.BYTES) {
-      sum += maps.drops.get(JAVA_LONG, (long) service * Layout.DROPS_BYTES + at);
+    for (int at = 0; at < Layout.Drops.SIZE; at += Long.BYTES) {
+      sum += maps.drops.get(JAVA_LONG, (long) service * Layout.Drops.SIZE + at);
     }
     boolean changed = sum != dropped[service];
     dropped[service] = sum;

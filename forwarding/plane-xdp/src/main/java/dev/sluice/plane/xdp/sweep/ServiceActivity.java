@@ -64,7 +64,7 @@ public final class ServiceActivity {
     this.counting = counting;
     this.main = main;
     this.embryonic = embryonic;
-    streaks = maps.map("streaks").mmap();
+    streaks = maps.map(Layout.STREAKS_MAP).mmap();
     byNumber = new ServiceSnapshot[maps.serviceLimit()];
     opened = new long[maps.realLimit()];
     Arrays.fill(opened, -1);
@@ -129,12 +129,12 @@ public final class ServiceActivity {
 
   /** After the half-open entries were counted, so that none that moves meanwhile is missed. */
   private void takeAbandoned(int real) {
-    long at = (long) real * Layout.STREAK_BYTES;
-    if (SharedMemory.getInt(streaks, at + Layout.STREAK_ABANDONED) != 0) {
+    long at = (long) real * Layout.Streak.SIZE;
+    if (SharedMemory.getInt(streaks, at + Layout.Streak.ABANDONED) != 0) {
       embryonic.abandoned(
           real,
-          SharedMemory.exchangeInt(streaks, at + Layout.STREAK_ABANDONED, 0),
-          SharedMemory.exchangeInt(streaks, at + Layout.STREAK_REFUSED, 0));
+          SharedMemory.exchangeInt(streaks, at + Layout.Streak.ABANDONED, 0),
+          SharedMemory.exchangeInt(streaks, at + Layout.Streak.REFUSED, 0));
     }
   }
 

@@ -23,19 +23,12 @@ import org.jspecify.annotations.Nullable;
  * answers are sent from there (stages/nat_service.h).
  */
 final class ClientDestinations {
-  private static final int CLIENT = 0;
-  private static final int CLIENT_PORT = 20;
-  private static final int SERVER_PORT = 22;
-  private static final int PROTOCOL = 24;
-  private static final int ADDRESS = 0;
-  private static final int PORT = 16;
   private static final int MOST_TARGETS = 8;
 
   private final BpfMap map;
 
-  private final MemorySegment soughtKey = Arena.ofAuto().allocate(Layout.NAT_CLIENT_BYTES, 8);
-  private final MemorySegment soughtValue =
-      Arena.ofAuto().allocate(Layout.VIRTUAL_ENDPOINT_BYTES, 8);
+  private final MemorySegment soughtKey = Arena.ofAuto().allocate(Layout.NatClient.SIZE, 8);
+  private final MemorySegment soughtValue = Arena.ofAuto().allocate(Layout.VirtualEndpoint.SIZE, 8);
 
   /** The part of a key that a connection's entry does not have. Most services use very few. */
   private record Target(int protocol, short serverPort) {}
@@ -73,18 +66,27 @@ final class ClientDestinations {
 
   private @Nullable Destination lookUp(long high, long low, boolean ipv6, int port, int real) {
     soughtKey.set(
-        JAVA_LONG_UNALIGNED, CLIENT, Long.reverseBytes(ipv6 ? high : low << Integer.SIZE));
-    soughtKey.set(JAVA_LONG_UNALIGNED, CLIENT + Long.BYTES, ipv6 ? Long.reverseBytes(low) : 0);
-    soughtKey.set(JAVA_INT_UNALIGNED, Layout.NAT_CLIENT_REAL, real);
-    soughtKey.set(JAVA_SHORT_UNALIGNED, CLIENT_PORT, Short.reverseBytes((short) port));
+        JAVA_LONG_UNALIGNED,
+        Layout.NatClient.CLIENT,
+        Long.reverseBytes(ipv6 ? high : low << Integer.SIZE));
+    soughtKey.set(
+        JAVA_LONG_UNALIGNED,
+        Layout.NatClient.CLIENT + Long.BYTES,
+        ipv6 ? Long.reverseBytes(low) : 0);
+    soughtKey.set(JAVA_INT_UNALIGNED, Layout.NatClient.REAL, real);
+    soughtKey.set(
+        JAVA_SHORT_UNALIGNED, Layout.NatClient.CLIENT_PORT, Short.reverseBytes((short) port));
     for (Target target : usual) {
-      soughtKey.set(JAVA_SHORT_UNALIGNED, SERVER_PORT, target.serverPort());
-      soughtKey.set(JAVA_INT_UNALIGNED, PROTOCOL, target.protocol());
+      soughtKey.set(JAVA_SHORT_UNALIGNED, Layout.NatClient.SERVER_PORT, target.serverPort());
+      soughtKey.set(JAVA_INT_UNALIGNED, Layout.NatClient.PROTOCOL, target.protocol());
       if (map.lookup(soughtKey, soughtValue)) {
         return new Destination(
             Protocol.of(target.protocol()),
-            AddressBytes.read(soughtValue, ADDRESS, ipv6 ? Layout.FAMILY_IPV6 : Layout.FAMILY_IPV4),
-            port(soughtValue, PORT));
+            AddressBytes.read(
+                soughtValue,
+                Layout.VirtualEndpoint.ADDRESS,
+                ipv6 ? Layout.FAMILY_IPV6 : Layout.FAMILY_IPV4),
+            port(soughtValue, Layout.VirtualEndpoint.PORT));
       }
     }
     return null;
@@ -96,36 +98,41 @@ final class ClientDestinations {
     Map<Client, Destination> all = new HashMap<>();
     try (Arena arena = Arena.ofConfined()) {
       int most = info.maxEntries();
-      MemorySegment keys = arena.allocate((long) most * Layout.NAT_CLIENT_BYTES, 8);
-      MemorySegment values = arena.allocate((long) most * Layout.VIRTUAL_ENDPOINT_BYTES, 8);
+      MemorySegment keys = arena.allocate((long) most * Layout.NatClient.SIZE, 8);
+      MemorySegment values = arena.allocate((long) most * Layout.VirtualEndpoint.SIZE, 8);
       int count = map.lookupBatch(keys, values, most);
       for (int i = 0; i < count; i++) {
-        long key = (long) i * Layout.NAT_CLIENT_BYTES;
-        long value = (long) i * Layout.VIRTUAL_ENDPOINT_BYTES;
+        long key = (long) i * Layout.NatClient.SIZE;
+        long value = (long) i * Layout.VirtualEndpoint.SIZE;
         if (usual.size() < MOST_TARGETS) {
           usual.add(
               new Target(
-                  keys.get(JAVA_INT_UNALIGNED, key + PROTOCOL),
-                  keys.get(JAVA_SHORT_UNALIGNED, key + SERVER_PORT)));
+                  keys.get(JAVA_INT_UNALIGNED, key + Layout.NatClient.PROTOCOL),
+                  keys.get(JAVA_SHORT_UNALIGNED, key + Layout.NatClient.SERVER_PORT)));
         }
         // An IPv4 address fills the first four bytes, and a client is of its destination's family.
         boolean ipv4 =
-            keys.get(JAVA_LONG_UNALIGNED, key + CLIENT + Long.BYTES) == 0
-                && keys.get(JAVA_INT_UNALIGNED, key + CLIENT + Integer.BYTES) == 0;
+            keys.get(JAVA_LONG_UNALIGNED, key + Layout.NatClient.CLIENT + Long.BYTES) == 0
+                && keys.get(JAVA_INT_UNALIGNED, key + Layout.NatClient.CLIENT + Integer.BYTES) == 0;
         byte[] client =
-            AddressBytes.read(keys, key + CLIENT, ipv4 ? Layout.FAMILY_IPV4 : Layout.FAMILY_IPV6)
+            AddressBytes.read(
+                    keys,
+                    key + Layout.NatClient.CLIENT,
+                    ipv4 ? Layout.FAMILY_IPV4 : Layout.FAMILY_IPV6)
                 .getAddress();
         all.put(
             new Client(
                 AddressBytes.high(client),
                 AddressBytes.low(client),
-                port(keys, key + CLIENT_PORT),
-                keys.get(JAVA_INT_UNALIGNED, key + Layout.NAT_CLIENT_REAL)),
+                port(keys, key + Layout.NatClient.CLIENT_PORT),
+                keys.get(JAVA_INT_UNALIGNED, key + Layout.NatClient.REAL)),
             new Destination(
-                Protocol.of(keys.get(JAVA_INT_UNALIGNED, key + PROTOCOL)),
+                Protocol.of(keys.get(JAVA_INT_UNALIGNED, key + Layout.NatClient.PROTOCOL)),
                 AddressBytes.read(
-                    values, value + ADDRESS, ipv4 ? Layout.FAMILY_IPV4 : Layout.FAMILY_IPV6),
-                port(values, value + PORT)));
+                    values,
+                    value + Layout.VirtualEndpoint.ADDRESS,
+                    ipv4 ? Layout.FAMILY_IPV4 : Layout.FAMILY_IPV6),
+                port(values, value + Layout.VirtualEndpoint.PORT)));
       }
     }
     return all;
@@ -146,15 +153,25 @@ final class ClientDestinations {
     int port = c.server().real().port();
     int serverPort = port == 0 || persistent ? to.port() : port;
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment key = arena.allocate(Layout.NAT_CLIENT_BYTES, 8);
-      MemorySegment value = arena.allocate(Layout.VIRTUAL_ENDPOINT_BYTES, 8);
-      AddressBytes.write(key, CLIENT, AddressBytes.of(c.clientHigh(), c.clientLow(), to.address()));
-      key.set(JAVA_INT_UNALIGNED, Layout.NAT_CLIENT_REAL, real);
-      key.set(JAVA_SHORT_UNALIGNED, CLIENT_PORT, Short.reverseBytes((short) c.clientPort()));
-      key.set(JAVA_SHORT_UNALIGNED, SERVER_PORT, Short.reverseBytes((short) serverPort));
-      key.set(JAVA_INT_UNALIGNED, PROTOCOL, to.protocol().number());
-      AddressBytes.write(value, ADDRESS, to.address());
-      value.set(JAVA_SHORT_UNALIGNED, PORT, Short.reverseBytes((short) to.port()));
+      MemorySegment key = arena.allocate(Layout.NatClient.SIZE, 8);
+      MemorySegment value = arena.allocate(Layout.VirtualEndpoint.SIZE, 8);
+      AddressBytes.write(
+          key,
+          Layout.NatClient.CLIENT,
+          AddressBytes.of(c.clientHigh(), c.clientLow(), to.address()));
+      key.set(JAVA_INT_UNALIGNED, Layout.NatClient.REAL, real);
+      key.set(
+          JAVA_SHORT_UNALIGNED,
+          Layout.NatClient.CLIENT_PORT,
+          Short.reverseBytes((short) c.clientPort()));
+      key.set(
+          JAVA_SHORT_UNALIGNED,
+          Layout.NatClient.SERVER_PORT,
+          Short.reverseBytes((short) serverPort));
+      key.set(JAVA_INT_UNALIGNED, Layout.NatClient.PROTOCOL, to.protocol().number());
+      AddressBytes.write(value, Layout.VirtualEndpoint.ADDRESS, to.address());
+      value.set(
+          JAVA_SHORT_UNALIGNED, Layout.VirtualEndpoint.PORT, Short.reverseBytes((short) to.port()));
       map.update(key, value);
     }
   }

@@ -114,7 +114,7 @@ final class ConnectionChanges {
     this.flags = maps.changes;
     this.rules = rules;
     second = jiffiesPerSecond;
-    capacity = (int) (table.byteSize() / Layout.CONN_BYTES);
+    capacity = (int) (table.byteSize() / Layout.Conn.SIZE);
     marks = new SparseLongs(capacity);
     revisits = new Revisits(QUIET_SECONDS * second);
     flags.stop();
@@ -173,18 +173,18 @@ final class ConnectionChanges {
    */
   boolean mayHaveMoved() {
     long before = askedWith;
-    askedWith = SharedMemory.getLong(config, Layout.CONFIG_SETS_IN_USE);
+    askedWith = SharedMemory.getLong(config, Layout.Config.SETS_IN_USE);
     moving = !complete || askedWith != before || askedWith >>> Integer.SIZE != 0;
     return moving;
   }
 
   /** The number of ways in which entries may lie. */
   private long ways() {
-    long setsInUse = SharedMemory.getLong(config, Layout.CONFIG_SETS_IN_USE);
+    long setsInUse = SharedMemory.getLong(config, Layout.Config.SETS_IN_USE);
     long sets = Math.max((int) setsInUse, (int) (setsInUse >>> 32)) + 1L;
-    return SharedMemory.getLong(config, Layout.CONFIG_SPILLED) == 0
-        ? Math.min(sets * Layout.WAYS, table.byteSize() / Layout.CONN_BYTES)
-        : table.byteSize() / Layout.CONN_BYTES;
+    return SharedMemory.getLong(config, Layout.Config.SPILLED) == 0
+        ? Math.min(sets * Layout.WAYS, table.byteSize() / Layout.Conn.SIZE)
+        : table.byteSize() / Layout.Conn.SIZE;
   }
 
   /**
@@ -201,12 +201,12 @@ final class ConnectionChanges {
     complete = false;
     now = jiffies;
     look++;
-    recorded = (SharedMemory.getInt(config, Layout.CONFIG_KNOBS) & Layout.KNOB_RECORDS) != 0;
+    recorded = (SharedMemory.getInt(config, Layout.Config.KNOBS) & Layout.KNOB_RECORDS) != 0;
     times.set(look & TIMES - 1, pair(opened, now));
     begins[look & LOOKS - 1] = changes;
     crowded =
-        SharedMemory.getLong(config, Layout.CONFIG_SPILLED) != 0
-            && (int) SharedMemory.getLong(config, Layout.CONFIG_SETS_IN_USE) + 1
+        SharedMemory.getLong(config, Layout.Config.SPILLED) != 0
+            && (int) SharedMemory.getLong(config, Layout.Config.SETS_IN_USE) + 1
                 == capacity / Layout.WAYS;
     if (scans) {
       flags.start(QUIET_SECONDS * second);
@@ -229,12 +229,14 @@ final class ConnectionChanges {
 
   /** Copies, then compares: shared memory costs a check for each word that is read. */
   private void scan() {
-    long[] entries = new long[2 * AT_ONCE];
+    int words = Layout.Conn.SIZE / Long.BYTES;
+    long[] entries = new long[words * AT_ONCE];
     for (int from = 0, ways = (int) ways(); from < ways; from += AT_ONCE) {
       int count = Math.min(AT_ONCE, ways - from);
-      MemorySegment.copy(table, JAVA_LONG, (long) from * Layout.CONN_BYTES, entries, 0, 2 * count);
+      MemorySegment.copy(
+          table, JAVA_LONG, (long) from * Layout.Conn.SIZE, entries, 0, words * count);
       for (int i = 0; i < count; i++) {
-        if (entries[2 * i] > 0) {
+        if (entries[words * i + Layout.Conn.KEY / Long.BYTES] > 0) {
           visit(from + i, true, false);
         }
       }
@@ -242,13 +244,13 @@ final class ConnectionChanges {
   }
 
   private void visit(int way, boolean changed, boolean copied) {
-    long at = (long) way * Layout.CONN_BYTES;
+    long at = (long) way * Layout.Conn.SIZE;
     long mark = marks.get(way);
-    long key = SharedMemory.getLong(table, at + Layout.CONN_KEY);
+    long key = SharedMemory.getLong(table, at + Layout.Conn.KEY);
     if (key <= 0 || rules.isElsewhere(key)) {
       return;
     }
-    long metaAndSeen = SharedMemory.getLong(table, at + Layout.CONN_META);
+    long metaAndSeen = SharedMemory.getLong(table, at + Layout.Conn.META);
     int meta = (int) metaAndSeen;
     int seen = (int) (metaAndSeen >>> Integer.SIZE);
     int state = meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK;

@@ -63,8 +63,8 @@ final class ConnectionIntake {
     this.jiffiesPerSecond = jiffiesPerSecond;
     this.listener = listener;
     secrets = AddressBytes.Secrets.of(maps.config);
-    calls = new SipCalls(maps.map("calls"));
-    destinations = new ClientDestinations(maps.map("askers"));
+    calls = new SipCalls(maps.map(Layout.CALLS_MAP));
+    destinations = new ClientDestinations(maps.map(Layout.ASKERS_MAP));
   }
 
   /** Whether a service has come, since the last call, whose connections were turned away. */
@@ -115,7 +115,7 @@ final class ConnectionIntake {
       return new Entered(taken, unknown, homeless, clashes.countNew(clashed), writer.recycled());
     } finally {
       if (halfOpen) {
-        SharedMemory.putInt(maps.recording, Layout.RECORDING_ENTERED_AT, now | 1);
+        SharedMemory.putInt(maps.recording, Layout.Recording.ENTERED_AT, now | 1);
       }
       if (written > 0) {
         listener.copied(Arrays.copyOf(keys, written), halfOpen);
@@ -190,7 +190,7 @@ final class ConnectionIntake {
     short port = Short.reverseBytes((short) c.clientPort());
     if (c.detail() instanceof SharedConnection.Call(String id)) {
       // As the programs make a template's key: stages/persist.h.
-      long call = SipCalls.hash(id, maps.config.get(JAVA_LONG, Layout.CONFIG_SEED));
+      long call = SipCalls.hash(id, maps.config.get(JAVA_LONG, Layout.Config.SEED));
       long client = first;
       first ^= Integer.toUnsignedLong((int) call);
       port = (short) (call >>> Integer.SIZE);

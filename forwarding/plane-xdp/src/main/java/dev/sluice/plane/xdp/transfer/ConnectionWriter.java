@@ -22,45 +22,17 @@ import org.jspecify.annotations.Nullable;
  * stages/migrate.h} and {@code migrate_port.h}), for a packet full of them at a time.
  */
 final class ConnectionWriter {
-  private static final int CLIENT = 0;
-  private static final int SERVICE = 16;
-  private static final int REAL = 20;
-  private static final int SEEN = 24;
-  private static final int PORT = 28;
-  private static final int STATE = 30;
-  private static final int KIND = 31;
-  private static final int NUMBERS = 32;
-  private static final int LOCAL_PORT = 52;
-  private static final int LOCAL_ADDRESS = 54;
-  private static final int SERVER_PORT = 56;
-  private static final int PROTOCOL = 58;
-  private static final int PROXIED = 59;
-  private static final int ANSWER_TIMESTAMP = 60;
-  private static final int FIRST = 64;
-  private static final int TOLD = 68;
-  private static final int HEADER = 70;
-  private static final int OUTCOME = 71;
-
-  /** As in {@code enum port_outcome}. */
-  private static final int NO_ROOM = 0;
-
-  private static final int CLASHED = 2;
-  private static final int RECYCLED = 3;
-
-  /** As in {@code stages/migrate.h}. */
-  private static final int ONE_RECYCLED = 0x100;
-
   /** A connection whose local port another one has here; the fields are as in memory. */
   record Clash(long client, long clientRest, short port, int service, short localPort) {}
 
-  /** The kind of an entry; as in {@code stages/migrate.h}. */
+  /** The kind of an entry. */
   enum Kind {
-    ESTABLISHED(0),
-    HALF_OPEN(1),
+    ESTABLISHED(Layout.MIGRATED_ESTABLISHED),
+    HALF_OPEN(Layout.MIGRATED_HALF_OPEN),
     /** Another director's, whose clock runs a little differently. */
-    FOREIGN(2),
+    FOREIGN(Layout.MIGRATED_FOREIGN),
     /** Another director's handshake, or the template that it implies. */
-    RECORDED(3);
+    RECORDED(Layout.MIGRATED_RECORDED);
 
     private final int number;
 
@@ -77,7 +49,6 @@ final class ConnectionWriter {
     private final MemorySegment packet;
     private int count;
 
-    /** The numbers are those of the program. */
     Batch(String program, int entryBytes, int atOnce, Arena arena) {
       this.program = program;
       this.entryBytes = entryBytes;
@@ -100,7 +71,7 @@ final class ConnectionWriter {
       int clashesBefore = clashes.size();
       run();
       // In a table that was never full, the cause may be a lock that another processor held.
-      if (homeless > homelessBefore && maps.config.get(JAVA_INT, Layout.CONFIG_FULL_AT) == 0) {
+      if (homeless > homelessBefore && maps.config.get(JAVA_INT, Layout.Config.FULL_AT) == 0) {
         homeless = homelessBefore;
         clashes.subList(clashesBefore, clashes.size()).clear();
         run();
@@ -118,26 +89,26 @@ final class ConnectionWriter {
             maps.program(program)
                 .testRun(full, MemorySegment.NULL, MemorySegment.NULL, 1)
                 .returned();
-        homeless += sum % ONE_RECYCLED;
-        recycled += sum / ONE_RECYCLED;
+        homeless += sum % Layout.ONE_RECYCLED;
+        recycled += sum / Layout.ONE_RECYCLED;
       }
     }
 
     private void readOutcomes() {
       for (long at = 0; at < (long) count * entryBytes; at += entryBytes) {
-        int outcome = packet.get(JAVA_BYTE, at + OUTCOME);
-        if (outcome == NO_ROOM) {
+        int outcome = packet.get(JAVA_BYTE, at + Layout.MigratedPort.OUTCOME);
+        if (outcome == Layout.OUTCOME_NO_ROOM) {
           homeless++;
-        } else if (outcome == RECYCLED) {
+        } else if (outcome == Layout.OUTCOME_RECYCLED) {
           recycled++;
-        } else if (outcome == CLASHED) {
+        } else if (outcome == Layout.OUTCOME_CLASHED) {
           clashes.add(
               new Clash(
-                  packet.get(JAVA_LONG, at + CLIENT),
-                  packet.get(JAVA_LONG, at + CLIENT + Long.BYTES),
-                  packet.get(JAVA_SHORT, at + PORT),
-                  packet.get(JAVA_INT, at + SERVICE),
-                  packet.get(JAVA_SHORT, at + LOCAL_PORT)));
+                  packet.get(JAVA_LONG, at + Layout.MigratedConn.CLIENT),
+                  packet.get(JAVA_LONG, at + Layout.MigratedConn.CLIENT + Long.BYTES),
+                  packet.get(JAVA_SHORT, at + Layout.MigratedConn.PORT),
+                  packet.get(JAVA_INT, at + Layout.MigratedConn.SERVICE),
+                  packet.get(JAVA_SHORT, at + Layout.MigratedPort.PORT)));
         }
       }
     }
@@ -154,8 +125,9 @@ final class ConnectionWriter {
   ConnectionWriter(PlaneMaps maps, ServiceTables tables, Arena arena) {
     this.maps = maps;
     this.tables = tables;
-    plain = new Batch("sluice_inherit", 32, 96, arena);
-    withPorts = new Batch("sluice_inherit_ports", 72, 48, arena);
+    plain = new Batch("sluice_inherit", Layout.MigratedConn.SIZE, Layout.CONNS_AT_ONCE, arena);
+    withPorts =
+        new Batch("sluice_inherit_ports", Layout.MigratedPort.SIZE, Layout.PORTS_AT_ONCE, arena);
   }
 
   /**
@@ -183,30 +155,34 @@ final class ConnectionWriter {
     Batch batch = address == 0 ? plain : withPorts;
     long at = batch.next();
     MemorySegment packet = batch.packet;
-    packet.set(JAVA_LONG, at + CLIENT, client);
-    packet.set(JAVA_LONG, at + CLIENT + Long.BYTES, clientRest);
-    packet.set(JAVA_INT, at + SERVICE, service);
-    packet.set(JAVA_INT, at + REAL, real);
-    packet.set(JAVA_INT, at + SEEN, seen);
-    packet.set(JAVA_SHORT, at + PORT, port);
-    packet.set(JAVA_BYTE, at + STATE, (byte) state.number());
-    packet.set(JAVA_BYTE, at + KIND, (byte) kind.number);
+    packet.set(JAVA_LONG, at + Layout.MigratedConn.CLIENT, client);
+    packet.set(JAVA_LONG, at + Layout.MigratedConn.CLIENT + Long.BYTES, clientRest);
+    packet.set(JAVA_INT, at + Layout.MigratedConn.SERVICE, service);
+    packet.set(JAVA_INT, at + Layout.MigratedConn.REAL, real);
+    packet.set(JAVA_INT, at + Layout.MigratedConn.SEEN, seen);
+    packet.set(JAVA_SHORT, at + Layout.MigratedConn.PORT, port);
+    packet.set(JAVA_BYTE, at + Layout.MigratedConn.STATE, (byte) state.number());
+    packet.set(JAVA_BYTE, at + Layout.MigratedConn.KIND, (byte) kind.number);
     if (address != 0 && local != null) {
       var numbers = local.numbers();
-      packet.set(JAVA_INT, at + NUMBERS, numbers.sequence());
-      packet.set(JAVA_INT, at + NUMBERS + 4, numbers.timestamp());
-      packet.set(JAVA_INT, at + NUMBERS + 8, numbers.answer());
-      packet.set(JAVA_INT, at + NUMBERS + 12, numbers.nextSequence());
-      packet.set(JAVA_INT, at + NUMBERS + 16, numbers.nextTimestamp());
-      packet.set(JAVA_SHORT, at + LOCAL_PORT, (short) ServiceIndex.port(local.port()));
-      packet.set(JAVA_SHORT, at + LOCAL_ADDRESS, (short) address);
-      packet.set(JAVA_SHORT, at + SERVER_PORT, (short) ServiceIndex.port(local.serverPort()));
-      packet.set(JAVA_BYTE, at + PROTOCOL, (byte) local.protocol().number());
-      packet.set(JAVA_BYTE, at + PROXIED, (byte) numbers.proxied());
-      packet.set(JAVA_INT, at + ANSWER_TIMESTAMP, numbers.answerTimestamp());
-      packet.set(JAVA_INT, at + FIRST, numbers.first());
-      packet.set(JAVA_SHORT, at + TOLD, (short) numbers.told());
-      packet.set(JAVA_BYTE, at + HEADER, (byte) numbers.told());
+      packet.set(JAVA_INT, at + Layout.MigratedPort.SEQUENCE, numbers.sequence());
+      packet.set(JAVA_INT, at + Layout.MigratedPort.STAMP, numbers.timestamp());
+      packet.set(JAVA_INT, at + Layout.MigratedPort.ANSWER, numbers.answer());
+      packet.set(JAVA_INT, at + Layout.MigratedPort.ENDS, numbers.nextSequence());
+      packet.set(JAVA_INT, at + Layout.MigratedPort.LAST_STAMP, numbers.nextTimestamp());
+      packet.set(
+          JAVA_SHORT, at + Layout.MigratedPort.PORT, (short) ServiceIndex.port(local.port()));
+      packet.set(JAVA_SHORT, at + Layout.MigratedPort.LOCAL, (short) address);
+      packet.set(
+          JAVA_SHORT,
+          at + Layout.MigratedPort.SERVER_PORT,
+          (short) ServiceIndex.port(local.serverPort()));
+      packet.set(JAVA_BYTE, at + Layout.MigratedPort.PROTOCOL, (byte) local.protocol().number());
+      packet.set(JAVA_BYTE, at + Layout.MigratedPort.PROXIED, (byte) numbers.proxied());
+      packet.set(JAVA_INT, at + Layout.MigratedPort.ANSWER_STAMP, numbers.answerTimestamp());
+      packet.set(JAVA_INT, at + Layout.MigratedPort.FIRST, numbers.first());
+      packet.set(JAVA_SHORT, at + Layout.MigratedPort.TOLD, (short) numbers.told());
+      packet.set(JAVA_BYTE, at + Layout.MigratedPort.HEADER, (byte) numbers.told());
     }
   }
 

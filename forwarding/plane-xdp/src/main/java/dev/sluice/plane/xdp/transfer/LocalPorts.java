@@ -5,6 +5,7 @@ import dev.sluice.lvs.connection.SharedConnection.Destination;
 import dev.sluice.lvs.connection.SharedConnection.LocalPort;
 import dev.sluice.lvs.connection.SharedConnection.Server;
 import dev.sluice.plane.xdp.layout.AddressBytes;
+import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.ServiceIndex;
 import dev.sluice.plane.xdp.layout.TableDescription;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
@@ -17,17 +18,16 @@ import org.jspecify.annotations.Nullable;
  * Finds the local ports of this plane's connections, where {@code stages/local_port.h} has them.
  */
 final class LocalPorts {
-  private static final int SET_SHIFT = 40;
   private final PortTable table;
 
   LocalPorts(PlaneMaps maps) {
     table =
         new PortTable(
             TableDescription.ours(),
-            maps.map("given_ports").mmap(),
-            maps.map("given_embryos").mmap(),
-            maps.map("local_ports").mmap(),
-            maps.map("proxied_ports").mmap(),
+            maps.map(Layout.GIVEN_PORTS_MAP).mmap(),
+            maps.map(Layout.GIVEN_EMBRYOS_MAP).mmap(),
+            maps.map(Layout.LOCAL_PORTS_MAP).mmap(),
+            maps.map(Layout.PROXIED_PORTS_MAP).mmap(),
             maps.localAddresses);
   }
 
@@ -54,7 +54,7 @@ final class LocalPorts {
           shortAddress(real)
               | (long) ServiceIndex.port(port) << 32
               | (long) protocol.number() << 48;
-      long first = (at * AddressBytes.SERVICE_HASH + local * AddressBytes.OTHER_HASH) >>> SET_SHIFT;
+      long first = (at * Layout.SERVICE_HASH + local * Layout.OTHER_HASH) >>> Layout.SET_SHIFT;
       long place = (first + ServiceIndex.port(given.port() & 0xffff)) & (table.size() - 1);
       if (table.isOf(place, key, given)) {
         LocalPort found = table.read(place, family);

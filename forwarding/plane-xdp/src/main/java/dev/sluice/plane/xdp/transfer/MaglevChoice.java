@@ -7,7 +7,6 @@ import dev.sluice.lvs.scheduler.SlotTable;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
-import dev.sluice.plane.xdp.service.Policy;
 
 /**
  * The server that a service's {@code maglev} table has for a client now, read from what the
@@ -23,25 +22,25 @@ final class MaglevChoice {
    * @param key of the entry in this way of the main table
    */
   static int of(PlaneMaps maps, long way, long key, boolean ipv6) {
-    long service = (key >>> Layout.SERVICE_SHIFT) * Layout.SERVICE_BYTES;
-    int active = SharedMemory.getInt(maps.services, service + Layout.SERVICE_ACTIVE) & 1;
-    long ring = service + Layout.SERVICE_RING + (long) active * Layout.RING_BYTES;
-    int policy = maps.services.get(JAVA_INT, ring + Layout.RING_POLICY);
-    if ((policy & Policy.MASK) != Policy.MH
-        || maps.services.get(JAVA_INT, ring + Layout.RING_PERIOD) != SlotTable.MAGLEV) {
+    long service = (key >>> Layout.SERVICE_SHIFT) * Layout.Service.SIZE;
+    int active = SharedMemory.getInt(maps.services, service + Layout.Service.ACTIVE) & 1;
+    long ring = service + Layout.Service.RING + (long) active * Layout.Ring.SIZE;
+    int policy = maps.services.get(JAVA_INT, ring + Layout.Ring.POLICY);
+    if ((policy & Layout.POLICY_MASK) != Layout.POLICY_MH
+        || maps.services.get(JAVA_INT, ring + Layout.Ring.PERIOD) != SlotTable.MAGLEV) {
       return 0;
     }
     int client = Integer.reverseBytes(ipv6 ? folded(maps, way) : (int) key);
-    if ((policy & Policy.PORT) != 0) {
+    if ((policy & Layout.POLICY_PORT) != 0) {
       client += Short.toUnsignedInt(Short.reverseBytes((short) (key >>> Integer.SIZE)));
     }
-    long pick = maps.services.get(JAVA_INT, ring + Layout.RING_BASE);
+    long pick = maps.services.get(JAVA_INT, ring + Layout.Ring.BASE);
     long at = (pick + SlotTable.maglevSlot(client)) * Integer.BYTES;
     return at < maps.pool.byteSize() ? maps.pool.get(JAVA_INT, at) & Layout.REAL_MASK : 0;
   }
 
   private static int folded(PlaneMaps maps, long way) {
-    long at = way * Layout.CONN_BYTES;
+    long at = way * Layout.Address.SIZE;
     long both = maps.clients6.get(JAVA_LONG, at) ^ maps.clients6.get(JAVA_LONG, at + Long.BYTES);
     return (int) (both ^ both >>> Integer.SIZE);
   }

@@ -195,7 +195,7 @@ public final class Migration {
         }
       });
     } finally {
-      SharedMemory.changeBits(maps.config, Layout.CONFIG_KNOBS, Layout.KNOB_MIGRATING, 0);
+      SharedMemory.changeBits(maps.config, Layout.Config.KNOBS, Layout.KNOB_MIGRATING, 0);
       close();
     }
   }
@@ -216,7 +216,7 @@ public final class Migration {
    * be refused, or begin a connection to another server.
    */
   private void await() {
-    SharedMemory.changeBits(maps.config, Layout.CONFIG_KNOBS, 0, Layout.KNOB_MIGRATING);
+    SharedMemory.changeBits(maps.config, Layout.Config.KNOBS, 0, Layout.KNOB_MIGRATING);
   }
 
   /** A plane without them is better than none. */
@@ -339,7 +339,7 @@ public final class Migration {
       this.from = from;
       entries = new ConnectionWriter(maps, tables, arena);
       key = arena.allocate(JAVA_LONG);
-      call = arena.allocate(Layout.CALL_BYTES, 8);
+      call = arena.allocate(Layout.Call.SIZE, 8);
     }
 
     boolean add(Connection c) {
@@ -371,7 +371,7 @@ public final class Migration {
       if (from.call(key, call)) {
         long flow = template & (1L << Layout.SERVICE_SHIFT) - 1;
         key.set(JAVA_LONG, 0, flow | (long) service << Layout.SERVICE_SHIFT);
-        maps.map("calls").update(key, call);
+        maps.map(Layout.CALLS_MAP).update(key, call);
       }
     }
   }

@@ -105,10 +105,10 @@ public final class Recorder implements AutoCloseable {
         writeRecipient(count++, to, device);
       }
     }
-    SharedMemory.putInt(recording, Layout.RECORDING_RECIPIENTS, count);
+    SharedMemory.putInt(recording, Layout.Recording.RECIPIENTS, count);
     SharedMemory.changeBits(
         maps.config,
-        Layout.CONFIG_KNOBS,
+        Layout.Config.KNOBS,
         Layout.KNOB_SYNCED | Layout.KNOB_RECORDS,
         (now.synced() ? Layout.KNOB_SYNCED : 0) | (count > 0 ? Layout.KNOB_RECORDS : 0));
     if (devices != null && !now.synced()) {
@@ -131,17 +131,17 @@ public final class Recorder implements AutoCloseable {
 
   /** A program that reads it meanwhile may send one record that its recipient discards. */
   private void writeRecipient(int slot, Recipient to, int device) {
-    MemorySegment next = MemorySegment.ofArray(new long[Layout.RECIPIENT_BYTES / Long.BYTES]);
-    writeKey(next, Layout.RECIPIENT_KEY, to.key());
-    next.set(JAVA_LONG, Layout.RECIPIENT_CHANNEL, to.channel());
-    next.set(JAVA_LONG, Layout.RECIPIENT_CLOCK, to.clockNanos());
-    AddressBytes.write(next, Layout.RECIPIENT_ADDRESS, to.address());
-    AddressBytes.write(next, Layout.RECIPIENT_SOURCE, to.source());
-    next.set(JAVA_INT, Layout.RECIPIENT_IFINDEX, device);
-    next.set(JAVA_SHORT, Layout.RECIPIENT_PORT, (short) ServiceIndex.port(to.port()));
-    next.set(JAVA_SHORT, Layout.RECIPIENT_FAMILY, (short) AddressBytes.family(to.address()));
-    long at = Layout.RECORDING_RECIPIENT + (long) slot * Layout.RECIPIENT_BYTES;
-    recording.asSlice(at, Layout.RECIPIENT_BYTES).copyFrom(next);
+    MemorySegment next = MemorySegment.ofArray(new long[Layout.Recipient.SIZE / Long.BYTES]);
+    writeKey(next, Layout.Recipient.KEY, to.key());
+    next.set(JAVA_LONG, Layout.Recipient.CHANNEL, to.channel());
+    next.set(JAVA_LONG, Layout.Recipient.CLOCK, to.clockNanos());
+    AddressBytes.write(next, Layout.Recipient.ADDRESS, to.address());
+    AddressBytes.write(next, Layout.Recipient.SOURCE, to.source());
+    next.set(JAVA_INT, Layout.Recipient.IFINDEX, device);
+    next.set(JAVA_SHORT, Layout.Recipient.PORT, (short) ServiceIndex.port(to.port()));
+    next.set(JAVA_SHORT, Layout.Recipient.FAMILY, (short) AddressBytes.family(to.address()));
+    long at = Layout.Recording.RECIPIENT + (long) slot * Layout.Recipient.SIZE;
+    recording.asSlice(at, Layout.Recipient.SIZE).copyFrom(next);
   }
 
   /**
@@ -152,7 +152,8 @@ public final class Recorder implements AutoCloseable {
     for (CookieKey key : keys) {
       int slot = key.number() & 1;
       if ((valid & 1 << slot) == 0) {
-        writeKey(recording, Layout.RECORDING_COOKIE_KEY + 2L * Long.BYTES * slot, key.key());
+        writeKey(
+            recording, Layout.Recording.COOKIE_KEY + (long) slot * Layout.Secret.SIZE, key.key());
         valid |= 1 << slot;
       }
     }
@@ -160,8 +161,8 @@ public final class Recorder implements AutoCloseable {
     valid |= keys.isEmpty() ? 0 : lastCookieSlots | olderCookieSlots;
     int signer = keys.isEmpty() ? 0 : keys.getFirst().number() & 1;
     long wallClock = System.currentTimeMillis() * 1_000_000 - System.nanoTime();
-    SharedMemory.putLong(recording, Layout.RECORDING_COOKIE_CLOCK, wallClock);
-    SharedMemory.putInt(recording, Layout.RECORDING_COOKIE_KEYS, valid | signer << Short.SIZE);
+    SharedMemory.putLong(recording, Layout.Recording.COOKIE_CLOCK, wallClock);
+    SharedMemory.putInt(recording, Layout.Recording.COOKIE_KEYS, valid | signer << Short.SIZE);
   }
 
   private static void writeKey(MemorySegment to, long at, Secret key) {

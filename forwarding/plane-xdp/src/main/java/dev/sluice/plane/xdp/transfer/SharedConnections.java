@@ -116,8 +116,8 @@ public final class SharedConnections implements ConnectionStore {
     this.timeouts = timeouts;
     this.jiffiesPerSecond = jiffiesPerSecond;
     marks = new ConnectionChanges(maps, jiffiesPerSecond, new ServiceRules());
-    calls = new SipCalls(maps.map("calls"));
-    destinations = new ClientDestinations(maps.map("askers"));
+    calls = new SipCalls(maps.map(Layout.CALLS_MAP));
+    destinations = new ClientDestinations(maps.map(Layout.ASKERS_MAP));
     ports = new LocalPorts(maps);
     reals = new RealServerRecords(maps.reals);
   }
@@ -133,12 +133,12 @@ public final class SharedConnections implements ConnectionStore {
 
   @Override
   public long slots() {
-    return table.bytes() / Layout.CONN_BYTES;
+    return table.bytes() / Layout.Conn.SIZE;
   }
 
   @Override
   public synchronized int lastEviction() {
-    return closed ? 0 : SharedMemory.getInt(maps.config, Layout.CONFIG_EVICTED_AT);
+    return closed ? 0 : SharedMemory.getInt(maps.config, Layout.Config.EVICTED_AT);
   }
 
   @Override
@@ -188,7 +188,7 @@ public final class SharedConnections implements ConnectionStore {
           maps.realLimit(),
           this::isRemoved,
           real -> {
-            long service = (long) real * Layout.REAL_BYTES + Layout.REAL_SERVICE;
+            long service = (long) real * Layout.Real.SIZE + Layout.Real.SERVICE;
             return server(readings.names(), maps.reals.get(JAVA_INT, service), real);
           });
     }
@@ -200,7 +200,7 @@ public final class SharedConnections implements ConnectionStore {
     TableReader.Names names = readings.names();
     for (int i = 0; i < maps.serviceLimit(); i++) {
       VirtualServer.Key service = names.service(i);
-      long at = (long) i * Layout.SERVICE_BYTES + Layout.SERVICE_UNSHARED;
+      long at = (long) i * Layout.Service.SIZE + Layout.Service.UNSHARED;
       maps.services.set(
           JAVA_BYTE, at, (byte) (service != null && services.contains(service) ? 1 : 0));
     }
@@ -328,7 +328,7 @@ public final class SharedConnections implements ConnectionStore {
   }
 
   private boolean isRemoved(int real) {
-    byte flags = maps.reals.get(JAVA_BYTE, (long) real * Layout.REAL_BYTES + Layout.REAL_FLAGS);
+    byte flags = maps.reals.get(JAVA_BYTE, (long) real * Layout.Real.SIZE + Layout.Real.FLAGS);
     return (flags & Layout.REAL_REMOVED) != 0;
   }
 
@@ -376,7 +376,7 @@ public final class SharedConnections implements ConnectionStore {
   }
 
   private @Nullable LocalPort halfOpenPort(ConnectionTable.Entry entry, Server server) {
-    long key = SharedMemory.getLong(maps.embryos, entry.way() * Layout.CONN_BYTES);
+    long key = SharedMemory.getLong(maps.embryos, entry.way() * Layout.Conn.SIZE + Layout.Conn.KEY);
     return server.method() == ForwardingMethod.FULLNAT
         ? ports.of(key, true, entry.way(), server, null)
         : null;
@@ -394,16 +394,16 @@ public final class SharedConnections implements ConnectionStore {
     }
 
     void add(long way) {
-      long at = way * Layout.CONN_BYTES;
+      long at = way * Layout.Conn.SIZE;
       if (!marks.changedAfter(way, after)) {
         return;
       }
-      long key = SharedMemory.getLong(maps.connections, at + Layout.CONN_KEY);
+      long key = SharedMemory.getLong(maps.connections, at + Layout.Conn.KEY);
       if (key <= 0) {
         return;
       }
-      int meta = SharedMemory.getInt(maps.connections, at + Layout.CONN_META);
-      int seen = SharedMemory.getInt(maps.connections, at + Layout.CONN_SEEN);
+      int meta = SharedMemory.getInt(maps.connections, at + Layout.Conn.META);
+      int seen = SharedMemory.getInt(maps.connections, at + Layout.Conn.SEEN);
       ConnectionState state = ConnectionState.of(meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK);
       int real = meta & Layout.REAL_MASK;
       Server server = server(names, (int) (key >>> Layout.SERVICE_SHIFT), real);
@@ -417,7 +417,7 @@ public final class SharedConnections implements ConnectionStore {
           && port.numbers().proxied() == Layout.PROXY_WAITING) {
         marks.again(way); // its numbers are not known yet, and its state will not say when
       } else if (made != null
-          && SharedMemory.getLong(maps.connections, at + Layout.CONN_KEY) == key) {
+          && SharedMemory.getLong(maps.connections, at + Layout.Conn.KEY) == key) {
         found.add(made);
       }
     }
@@ -445,10 +445,11 @@ public final class SharedConnections implements ConnectionStore {
             .orElse(null);
       }
       boolean ipv6 = server.service().ipv6();
-      long high = ipv6 ? Long.reverseBytes(maps.clients6.get(JAVA_LONG, at)) : 0;
+      long client = ConnectionTable.clientAt(at);
+      long high = ipv6 ? Long.reverseBytes(maps.clients6.get(JAVA_LONG, client)) : 0;
       long low =
           ipv6
-              ? Long.reverseBytes(maps.clients6.get(JAVA_LONG, at + Long.BYTES))
+              ? Long.reverseBytes(maps.clients6.get(JAVA_LONG, client + Long.BYTES))
               : Integer.toUnsignedLong(Integer.reverseBytes((int) key));
       int port = Short.toUnsignedInt(Short.reverseBytes((short) (key >>> Integer.SIZE)));
       boolean asked =
@@ -456,7 +457,7 @@ public final class SharedConnections implements ConnectionStore {
       Destination to = asked ? destinations.of(high, low, ipv6, port, real) : null;
       LocalPort local =
           server.method() == ForwardingMethod.FULLNAT && !state.template()
-              ? ports.of(key, false, at / Layout.CONN_BYTES, server, to)
+              ? ports.of(key, false, at / Layout.Conn.SIZE, server, to)
               : null;
       return new SharedConnection(server, high, low, port, state, idle, local == null ? to : local);
     }

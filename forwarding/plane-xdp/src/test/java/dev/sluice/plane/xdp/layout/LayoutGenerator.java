@@ -1,0 +1,303 @@
+package dev.sluice.plane.xdp.layout;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.regex.Pattern.MULTILINE;
+import static java.util.stream.Collectors.joining;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Writes the Java constants for what the BPF programs share with Java, by asking clang. {@code
+ * ./dev layout} runs this file without a build, so it imports only the JDK.
+ */
+final class LayoutGenerator {
+  /**
+   * A generated class.
+   *
+   * @param sources the programs that are compiled for it
+   * @param headers each struct, enum and macro without arguments in them is shared
+   * @param others a pattern for what is shared of other files, and for the pinned per-CPU maps and
+   *     variables
+   * @param maps whether the class lists the maps
+   */
+  record Target(
+      String module, String name, String sources, String headers, String others, boolean maps) {
+    Path file(Path root) {
+      return root.resolve("forwarding", module, "src/main/java", name.replace('.', '/') + ".java");
+    }
+  }
+
+  static final List<Target> TARGETS =
+      List.of(
+          new Target(
+              "plane-xdp",
+              "dev.sluice.plane.xdp.layout.Layout",
+              "sluice_xdp.bpf.c sluice_tc.bpf.c sluice_which.bpf.c",
+              "include/types.h include/record_types.h",
+              """
+              drops | table_description | migrated_\\w+ | port_outcome | move | server_answer | chooser
+              | PROGRAM_\\w+ | IPSEC_(TO|FROM|BYTES) | (CONNS|PORTS|SETS|TOTALS)_AT_ONCE | ONE_RECYCLED
+              | SET_SHIFT | SPILL | FORMER | LINES_AT_MOST | (SERVICE|OTHER)_HASH
+              | config | counters | replays | outgoings | proofs | trace_records | due_records | questions
+              """,
+              true),
+          new Target(
+              "plane-xdp",
+              "dev.sluice.plane.xdp.PacketSenderLayout",
+              "bench/reference.bpf.c",
+              "bench/plan.h",
+              "",
+              false),
+          new Target(
+              "lvs",
+              "dev.sluice.lvs.connection.RecordLayout",
+              "include/types.h",
+              "",
+              "record | FAMILY_IPV6",
+              false));
+
+  private static final Pattern DECLARATION =
+      Pattern.compile(
+          "^(?<kind>#define|struct|union|enum) (?<name>\\w+)[ \\t]+(?<body>\\{[^}]*|\\S.*)",
+          MULTILINE);
+
+  /** A variable in a section from which libbpf makes maps: {@code include/maps.h}. */
+  private static final Pattern MAP =
+      Pattern.compile(
+          "(?:\\{(?<body>[^{}]*)\\})? (?<name>\\w+)\\s+__attribute__\\(\\(section\\(\"(?<section>\\.(?:maps|bss|data)[^\"]*)");
+
+  /** A line of clang's record layouts. An anonymous struct or union has no name. */
+  private static final Pattern FIELD =
+      Pattern.compile(
+          "^ *(?<at>\\d+)(?::(?<bits>\\S+))? \\| (?<indent> +)(?<type>.*) (?<name>\\w*)$",
+          MULTILINE);
+
+  private final Path bpf;
+  private final Target target;
+  private final Set<String> inHeaders = new HashSet<>();
+  private final Set<String> written = new HashSet<>();
+  private final StringBuilder constants = new StringBuilder();
+  private final StringBuilder structs = new StringBuilder();
+  private final Set<String> shapes = new TreeSet<>(); // sorted, so config is pinned last
+
+  private LayoutGenerator(Path root, Target target) {
+    this.bpf = root.resolve("forwarding/plane-xdp/src/main/bpf");
+    this.target = target;
+  }
+
+  /** The argument is the checkout. */
+  public static void main(String[] args) throws IOException, InterruptedException {
+    Path root = Path.of(args[0]);
+    for (Target target : TARGETS) {
+      Files.writeString(target.file(root), generate(root, target));
+      System.out.println("wrote " + root.relativize(target.file(root)));
+    }
+  }
+
+  static String generate(Path root, Target target) throws IOException, InterruptedException {
+    return new LayoutGenerator(root, target).text();
+  }
+
+  private String text() throws IOException, InterruptedException {
+    for (String header : words(target.headers)) {
+      find(DECLARATION, Files.readString(bpf.resolve(header)))
+          .forEach(found -> inHeaders.add(found.group("name")));
+    }
+    for (String source : words(target.sources)) {
+      read(source);
+    }
+    int dot = target.name.lastIndexOf('.');
+    String maps =
+        "\n  public static final List<MapShape> MAPS =\n      List.of(\n%s);\n"
+            .formatted(String.join(",\n", shapes));
+    return """
+    // Generated by ./dev layout from forwarding/plane-xdp/src/main/bpf; do not edit.
+    package %1$s;
+    %3$s
+    /** The BPF programs' constants, and the sizes and field offsets of their structs, in bytes. */
+    @SuppressWarnings("JavaLangClash")
+    public final class %2$s {
+    %4$s%5$s%6$s
+      private %2$s() {}
+    }
+    """
+        .formatted(
+            target.name.substring(0, dot),
+            target.name.substring(dot + 1),
+            target.maps ? "\nimport dev.sluice.linux.bpf.MapType;\nimport java.util.List;\n" : "",
+            constants,
+            target.maps ? maps : "",
+            structs);
+  }
+
+  /** Finds the names in the preprocessed source, and has the compiler compute their numbers. */
+  private void read(String source) throws IOException, InterruptedException {
+    String include = "#include \"" + source + "\"\n";
+    String code = clang(include, "-E -P -dD").replaceAll("(?m)^#pragma.*\n", "");
+    Map<String, String> numbers = new LinkedHashMap<>();
+    List<String> records = new ArrayList<>();
+    for (MatchResult found : find(DECLARATION, code)) {
+      String name = found.group("name");
+      String body = found.group("body");
+      String kind = found.group("kind");
+      boolean declares = kind.equals("#define") || body.startsWith("{");
+      if (declares && (inHeaders.contains(name) || isListed(name)) && written.add(kind + name)) {
+        switch (kind) {
+          case "#define" -> numbers.put(name, body);
+          case "enum" ->
+              find(Pattern.compile("[{,]\\s*(\\w+)"), body)
+                  .forEach(constant -> numbers.put(constant.group(1), "0"));
+          default -> records.add(kind + " " + name);
+        }
+      }
+    }
+    List<String> asked = new ArrayList<>();
+    numbers.keySet().forEach(name -> asked.addAll(List.of(name, "sizeof(" + name + ")")));
+    records.forEach(record -> asked.add("sizeof(" + record + ")"));
+    List<MatchResult> maps = target.maps ? sharedMaps(code) : List.of();
+    maps.forEach(map -> asked.addAll(shapeNumbers(map)));
+
+    StringBuilder probe = new StringBuilder(include);
+    for (int i = 0; i < asked.size(); i++) {
+      probe.append("const long long asked_%d = %s;\n".formatted(i, asked.get(i)));
+    }
+    String output =
+        clang(
+            probe.toString(),
+            "-S -emit-llvm -Xclang -disable-llvm-passes -Xclang -fdump-record-layouts");
+    Map<String, Long> values = new HashMap<>();
+    for (MatchResult found : find(Pattern.compile("@asked_(\\d+) = .* i64 (-?\\d+)"), output)) {
+      values.put(asked.get(Integer.parseInt(found.group(1))), Long.valueOf(found.group(2)));
+    }
+    numbers.forEach((name, body) -> writeConstant(name, body, values));
+    maps.forEach(map -> writeMap(map, values));
+    records.forEach(record -> writeStruct(record, values.get("sizeof(" + record + ")"), output));
+  }
+
+  private boolean isListed(String name) {
+    return name.matches("(?x)" + target.others);
+  }
+
+  /** Per-CPU maps and variables are one program's working memory, unless they are listed. */
+  private List<MatchResult> sharedMaps(String code) {
+    return find(MAP, code.replaceAll("(?m)^#define.*", "")).stream()
+        .filter(map ->
+            !map.group().matches("(?s).*(_PERCPU_|\"\\.data).*") || isListed(map.group("name")))
+        .filter(map -> written.add("map" + map.group("name")))
+        .toList();
+  }
+
+  /** The C expressions for the numbers that {@link MapShape} takes. */
+  private static List<String> shapeNumbers(MatchResult map) {
+    String name = map.group("name");
+    String body = map.group("body");
+    return switch (map.group("section")) {
+      case ".bss." -> List.of("sizeof(" + name + ".entry[0])");
+      case ".maps" ->
+          List.of(
+              body.contains("*key") ? "sizeof(*" + name + ".key)" : "0",
+              body.contains("*value") ? "sizeof(*" + name + ".value)" : "0",
+              body.contains("*map_flags") ? "sizeof(*" + name + ".map_flags) / sizeof(int)" : "0");
+      default -> List.of("sizeof(" + name + ")");
+    };
+  }
+
+  private void writeMap(MatchResult map, Map<String, Long> values) {
+    String constant = upper(map.group("name")) + "_MAP";
+    String section = map.group("section");
+    String name = section.startsWith(".data") ? section : map.group("name");
+    constants.append("  public static final String %s = \"%s\";\n".formatted(constant, name));
+    String numbers =
+        shapeNumbers(map).stream().map(c -> values.get(c).toString()).collect(joining(", "));
+    String type = map.group().replaceAll("(?s).*BPF_MAP_TYPE_(\\w+).*", "$1");
+    shapes.add(
+        switch (section) {
+          case ".bss." -> "          MapShape.table(%s, %s)".formatted(constant, numbers);
+          case ".maps" ->
+              "          MapShape.of(%s, MapType.%s, %s)".formatted(constant, type, numbers);
+          default -> "          MapShape.variable(%s, %s)".formatted(constant, numbers);
+        });
+  }
+
+  private void writeConstant(String name, String body, Map<String, Long> values) {
+    long value = values.get(name);
+    boolean wide = values.get("sizeof(" + name + ")") == Long.BYTES;
+    String hex = wide ? Long.toHexString(value) : Integer.toHexString((int) value);
+    String literal = body.contains("0x") || body.contains("<<") ? "0x" + hex : Long.toString(value);
+    constants.append(
+        "  public static final %s %s = %s%s;\n"
+            .formatted(wide ? "long" : "int", name, literal, wide ? "L" : ""));
+  }
+
+  private void writeStruct(String record, long size, String layouts) {
+    int from = layouts.indexOf(" 0 | " + record + "\n");
+    String layout = layouts.substring(from, layouts.indexOf("[sizeof=", from));
+    String name =
+        Stream.of(record.split("[ _]"))
+            .skip(1)
+            .map(word -> upper(word.substring(0, 1)) + word.substring(1))
+            .collect(joining());
+    structs.append("\n  /** {@code %s}. */\n".formatted(record));
+    structs.append("  public static final class %s {\n".formatted(name));
+    structs.append("    public static final int SIZE = %d;\n".formatted(size));
+    int namedIndent = Integer.MAX_VALUE; // what is indented further belongs to a named member
+    for (MatchResult field : find(FIELD, layout)) {
+      int indent = field.group("indent").length();
+      if (indent <= namedIndent) {
+        namedIndent = field.group("name").isEmpty() ? Integer.MAX_VALUE : indent;
+        if (!field.group("name").matches("|(spare|unused)\\d*")) {
+          String type = field.group("type").replaceAll(" (?=\\[)| \\(.*", ""); // varies by version
+          String bits = field.group("bits") == null ? "" : ", bits " + field.group("bits");
+          structs.append(
+              "    public static final int %s = %s; // %s%s\n"
+                  .formatted(upper(field.group("name")), field.group("at"), type, bits));
+        }
+      }
+    }
+    structs.append("\n    private %s() {}\n  }\n".formatted(name));
+  }
+
+  private String clang(String code, String options) throws IOException, InterruptedException {
+    String libc = System.getProperty("os.arch").replace("amd64", "x86_64") + "-linux-gnu";
+    String command = "clang -target bpf -w -xc - -o - -I. -I/usr/include/" + libc + " " + options;
+    Process process =
+        new ProcessBuilder(words(command))
+            .directory(bpf.toFile())
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .start();
+    try (var in = process.getOutputStream()) {
+      in.write(code.getBytes(UTF_8));
+    }
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    if (process.waitFor() != 0) {
+      throw new IOException("the C does not compile, or a shared macro is no integer: see above");
+    }
+    return output;
+  }
+
+  private static List<MatchResult> find(Pattern pattern, String text) {
+    return pattern.matcher(text).results().toList();
+  }
+
+  private static List<String> words(String text) {
+    return text.isEmpty() ? List.of() : List.of(text.split(" "));
+  }
+
+  private static String upper(String text) {
+    return text.toUpperCase(Locale.ROOT);
+  }
+}
