@@ -3,6 +3,7 @@ package dev.sluice.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.api.trace.TraceAnswer;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.config.ReloadVerb;
@@ -42,7 +43,9 @@ class OutputTest {
           "forwarded",
           "192.0.2.10:80/tcp",
           "192.0.2.23:80",
-          "2026-12-22T04:00:25.658Z");
+          "2026-12-22T04:00:25.658Z",
+          null,
+          null);
 
   @Test
   void everyVerbWithFactsHasThem() {
@@ -70,7 +73,8 @@ class OutputTest {
   void aLongReloadIsToldInFull() {
     var changes = List.of("a", "b", "c", "d", "e", "f");
     var answer =
-        new ReloadAnswer("in_force", "/etc/s.conf", 3, 0, 0, changes, null, List.of("g keeps h"));
+        new ReloadAnswer(
+            ReloadOutcome.IN_FORCE, "/etc/s.conf", 3, 0, 0, changes, null, List.of("g keeps h"));
     assertThat(ReloadVerb.success(answer, false))
         .isEqualTo("generation 3 of /etc/s.conf is active: a, b, c, d, e and 1 more\n  g keeps h");
     assertThat(ReloadVerb.success(answer, true))

@@ -12,6 +12,7 @@ import dev.sluice.api.ipvs.IpvsKey;
 import dev.sluice.api.ipvs.IpvsTable;
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
@@ -139,7 +140,7 @@ final class EngineAnswers implements CommandTexts.Subject {
             && given.waits()
             && !given.back()
             && answer.value() instanceof DirectorAnswer drained
-            && drained.result().equals("done")
+            && drained.result() == MoveResult.DONE
         ? Answer.of(ServerWaits.afterDrain(site, drained, core, parts.director))
         : answer;
   }

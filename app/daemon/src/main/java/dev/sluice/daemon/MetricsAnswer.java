@@ -1,6 +1,7 @@
 package dev.sluice.daemon;
 
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.VrrpReport;
 import dev.sluice.daemon.journal.EventMemory;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.director.DirectorView;
@@ -44,7 +45,7 @@ final class MetricsAnswer {
         out);
     FailoverMetrics.write(
         parts.events.failovers(EventMemory.BRIEF),
-        status.vrrp().stream().map(StatusReport.Vrrp::name).toList(),
+        status.vrrp().stream().map(VrrpReport::name).toList(),
         out);
     HeapMetrics.write(parts.heap.lastPause(), out);
     if (exporterNames) {

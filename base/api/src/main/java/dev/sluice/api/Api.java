@@ -2,6 +2,7 @@ package dev.sluice.api;
 
 import dev.sluice.api.problem.Severity;
 import dev.sluice.api.problem.Subject;
+import io.avaje.json.JsonAdapter;
 import io.avaje.json.JsonWriter;
 import io.avaje.jsonb.Jsonb;
 import java.io.FilterOutputStream;
@@ -9,6 +10,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.StringWriter;
+import java.lang.reflect.Type;
+import org.jspecify.annotations.Nullable;
 
 /** JSON of this module's records, and back: one line each. */
 public final class Api {
@@ -16,10 +19,17 @@ public final class Api {
       Jsonb.builder()
           .add(Severity.class, new WordAdapter<>(Severity::word, Severity::of))
           .add(Subject.Kind.class, new WordAdapter<>(Subject.Kind::word, Subject.Kind::of))
+          .add(Api::openEnum)
           .serializeNulls(true)
           .build();
 
   private Api() {}
+
+  private static @Nullable JsonAdapter<?> openEnum(Type type, Jsonb jsonb) {
+    return type instanceof Class<?> named && OpenEnum.class.isAssignableFrom(named)
+        ? WordAdapter.of(named.asSubclass(OpenEnum.class))
+        : null;
+  }
 
   /** The JSON of a record, one line. */
   public static String toJson(Object value) {

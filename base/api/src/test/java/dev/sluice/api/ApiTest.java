@@ -2,7 +2,11 @@ package dev.sluice.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.status.InstanceState;
+import dev.sluice.api.status.PlaneType;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.VrrpReport;
+import dev.sluice.api.testing.Samples;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -15,16 +19,18 @@ class ApiTest {
   @Test
   void statusKeepsTheContractsNames() {
     var report =
-        StatusReport.asConfigured(
+        Samples.of(
+            StatusReport.class,
             "0.1",
             1,
             2,
             null,
             "2026-11-01T00:00:00Z",
             List.of(
-                new StatusReport.Vrrp(
+                Samples.of(
+                    VrrpReport.class,
                     "VI_1",
-                    "MASTER",
+                    InstanceState.MASTER,
                     51,
                     2,
                     "eth0",
@@ -47,20 +53,20 @@ class ApiTest {
                     List.of(),
                     List.of(),
                     List.of(
-                        new StatusReport.Decision(
+                        new VrrpReport.Decision(
                             "2026-11-01T00:00:00Z",
-                            "MASTER",
+                            InstanceState.MASTER,
                             "no master heard",
                             90,
                             "base 100 -10 chk",
                             null,
                             0)),
-                    new StatusReport.Lease(10, false),
-                    null)),
+                    new VrrpReport.Lease(10, false))),
             List.of(),
             List.of(),
             List.of(),
-            new StatusReport.Plane("none", "auto", false, List.of(), Map.of(), null, null, false),
+            Samples.of(
+                StatusReport.Plane.class, PlaneType.NONE, "auto", false, List.of(), Map.of()),
             List.of(),
             List.of(),
             new StatusReport.VrrpLoop(true, 5, 16, 64, 99, Map.of()),
@@ -88,7 +94,8 @@ class ApiTest {
   void longListsOfWordsAreRead() throws IOException {
     for (int length = 1; length < 100; length++) {
       var group =
-          new StatusReport.SyncGroup("G", "MASTER", Collections.nCopies(2000, "x".repeat(length)));
+          new StatusReport.SyncGroup(
+              "G", InstanceState.MASTER, Collections.nCopies(2000, "x".repeat(length)));
       var line = new ByteArrayInputStream(Api.toJson(group).getBytes(StandardCharsets.UTF_8));
       assertThat(Api.read(StatusReport.SyncGroup.class, line)).isEqualTo(group);
     }

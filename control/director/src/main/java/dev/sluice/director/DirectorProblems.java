@@ -57,7 +57,7 @@ record DirectorProblems(Parts parts) {
         .filter(service ->
             switch (parts.addresses().serving(service)) {
               case MASTER, HELD, LOCAL -> true;
-              case BY_MARK, UNKNOWN -> !backup;
+              case BY_MARK, UNKNOWN, UNRECOGNIZED -> !backup;
               case STANDBY, ELSEWHERE, WITHDRAWN, ABSENT, UNROUTED -> false;
             });
   }

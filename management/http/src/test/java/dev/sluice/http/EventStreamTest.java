@@ -30,7 +30,20 @@ class EventStreamTest {
     questions.add(question);
     long id = question.since() == null ? 7 : question.since() + 1;
     var event =
-        new Event(id, "2026-12-22T04:00:00Z", "real_down", "warning", "x", "a", "b", null, "", "");
+        new Event(
+            id,
+            "2026-12-22T04:00:00Z",
+            "real_down",
+            "warning",
+            "x",
+            "a",
+            "b",
+            null,
+            "",
+            "",
+            null,
+            null,
+            null);
     return Answer.of(new EventList(List.of(event), id, id == 5 ? 3 : 0, false));
   }
 

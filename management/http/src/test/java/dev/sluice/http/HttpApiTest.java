@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.Answer;
 import dev.sluice.api.Failure;
 import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
@@ -77,7 +78,8 @@ class HttpApiTest {
         new Site((request, _) -> {
           orders.add(request);
           return Answer.of(
-              new ReloadAnswer("refused", "/a.conf", 3, 0, 0, List.of(), "no '}'", List.of()));
+              new ReloadAnswer(
+                  ReloadOutcome.REFUSED, "/a.conf", 3, 0, 0, List.of(), "no '}'", List.of()));
         })) {
       String admin = site.tokens.make("admin", Token.Role.ADMIN, Instant.now());
       String reader = site.tokens.make("reader", Token.Role.READ_ONLY, Instant.now());

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import dev.sluice.api.Answer;
 import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.api.token.Token;
 import dev.sluice.http.access.Sessions;
 import java.time.Instant;
@@ -79,7 +80,8 @@ class SignInTest {
 
   @Test
   void anOrderHasToComeFromThisVeryPage() throws Exception {
-    var taken = new ReloadAnswer("in_force", "/a.conf", 3, 0, 0, List.of(), null, List.of());
+    var taken =
+        new ReloadAnswer(ReloadOutcome.IN_FORCE, "/a.conf", 3, 0, 0, List.of(), null, List.of());
     try (var site = new Site((_, _) -> Answer.of(taken))) {
       String shown = site.tokens.make("ann", Token.Role.ADMIN, Instant.now());
       String cookie = cookie(site.post("/session", "{\"token\":\"" + shown + "\"}"));

@@ -5,6 +5,7 @@ import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Then;
 import dev.sluice.api.request.Request;
+import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
@@ -160,7 +161,7 @@ public final class DrainVerb implements Verb {
     for (StatusReport.Service s : report.services()) {
       for (StatusReport.Real r : s.reals()) {
         boolean meant = real == null || r.isCalled(real);
-        left += meant && r.state().equals("draining") ? r.active() : 0;
+        left += meant && r.state() == ServerCondition.DRAINING ? r.active() : 0;
       }
     }
     return left;

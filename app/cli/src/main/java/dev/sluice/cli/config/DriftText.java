@@ -2,6 +2,7 @@ package dev.sluice.cli.config;
 
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.config.DriftAnswer;
+import dev.sluice.api.config.DriftState;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.linux.ObjectNames;
 import java.io.PrintStream;
@@ -20,8 +21,8 @@ final class DriftText {
           peer.name() == null ? peer.address() : peer.name() + " (" + peer.address() + ")";
       String note = peer.reason() == null ? "" : " (" + peer.reason() + ")";
       switch (peer.result()) {
-        case "same" -> out.println(name + " has the same services" + note);
-        case "different" -> out.print(name + " differs" + note + ":\n" + table(peer));
+        case SAME -> out.println(name + " has the same services" + note);
+        case DIFFERENT -> out.print(name + " differs" + note + ":\n" + table(peer));
         default -> complain.accept("cannot compare with " + name + ": " + peer.reason());
       }
     }
@@ -44,10 +45,12 @@ final class DriftText {
 
   /** A difference is certain, whatever the other peers say. */
   static int exitStatus(DriftAnswer answer) {
-    List<String> results = answer.peers().stream().map(DriftAnswer.Peer::result).toList();
-    if (results.contains("different")) {
+    List<DriftState> results = answer.peers().stream().map(DriftAnswer.Peer::result).toList();
+    if (results.contains(DriftState.DIFFERENT)) {
       return ExitCode.NO;
     }
-    return results.isEmpty() || results.contains("unknown") ? ExitCode.FAILED : ExitCode.OK;
+    return !results.isEmpty() && results.stream().allMatch(result -> result == DriftState.SAME)
+        ? ExitCode.OK
+        : ExitCode.FAILED;
   }
 }

@@ -3,6 +3,7 @@ package dev.sluice.cli.config;
 import dev.sluice.api.Api;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.cli.command.CommandException;
@@ -128,7 +129,7 @@ public final class ReloadVerb implements Verb {
 
   /** One line. */
   static String complaint(ReloadAnswer answer) {
-    if (answer.result().equals("refused")) {
+    if (answer.result() == ReloadOutcome.REFUSED) {
       return (answer.configFile().isEmpty()
               ? "nothing to reload, generation "
               : answer.configFile() + " was refused, generation ")

@@ -2,6 +2,7 @@ package dev.sluice.cli.config;
 
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
@@ -64,7 +65,7 @@ public final class RollbackVerb implements Verb {
     }
     ReloadAnswer ended =
         DaemonQuestion.ask(context.runtime(), new Request.Rollback(), ReloadAnswer.class);
-    if (!ended.result().equals("no_trial")) {
+    if (ended.result() != ReloadOutcome.NO_TRIAL) {
       return ReloadVerb.tell(ended, output, context);
     }
     var call = new ConfigurationCall(context, false);

@@ -1,6 +1,7 @@
 package dev.sluice.cli.doctor;
 
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.SymptomKind;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
@@ -46,7 +47,8 @@ public final class AdvertsCheck {
     }
     Set<Finding> found = new LinkedHashSet<>();
     boolean passes =
-        report == null || report.signs().stream().noneMatch(s -> s.kind().equals("address_taken"));
+        report == null
+            || report.signs().stream().noneMatch(s -> s.kind() == SymptomKind.ADDRESS_TAKEN);
     for (Advert advert : adverts) {
       List<DroppingChain> chains = firewall.apply(advert);
       passes &= chains != null && chains.isEmpty();

@@ -2,6 +2,7 @@ package dev.sluice.cli.doctor;
 
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.SymptomKind;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.diagnose.otherdaemons.OtherDaemons;
@@ -44,7 +45,7 @@ public final class ClientsCheck {
         known.add(id);
         findings.add(
             new Finding(
-                    s.kind().equals("behind_router") ? Finding.Level.WARN : Finding.Level.FAIL,
+                    s.kind() == SymptomKind.BEHIND_ROUTER ? Finding.Level.WARN : Finding.Level.FAIL,
                     "clients",
                     s.subject() + ": " + s.fact() + "; probably " + s.likely(),
                     s.remedy())
@@ -104,10 +105,10 @@ public final class ClientsCheck {
 
   private static ProblemCode code(StatusReport.Symptom sign, StatusReport report) {
     return switch (sign.kind()) {
-      case "returning" -> ProblemCode.SERVER_LOOPS;
-      case "no_port" -> ProblemCode.LOCAL_PORTS_EXHAUSTED;
-      case "behind_router" -> ProblemCode.SERVER_BEHIND_ROUTER;
-      case "address_taken" ->
+      case RETURNING -> ProblemCode.SERVER_LOOPS;
+      case NO_PORT -> ProblemCode.LOCAL_PORTS_EXHAUSTED;
+      case BEHIND_ROUTER -> ProblemCode.SERVER_BEHIND_ROUTER;
+      case ADDRESS_TAKEN ->
           report.problems().stream()
                   .anyMatch(
                       p -> p.is(ProblemCode.SPLIT_BRAIN) && p.subject().id().equals(sign.vip()))
@@ -129,7 +130,7 @@ public final class ClientsCheck {
     String who = s.host() == null ? "another machine (" + s.mac() + ")" : Addresses.text(s.host());
     String vip = Addresses.text(s.vip());
     return new Explanation(
-        "address_taken",
+        SymptomKind.ADDRESS_TAKEN,
         vip,
         who + " has the address, too",
         "it is MASTER as well",

@@ -1,5 +1,6 @@
 package dev.sluice.cli.doctor;
 
+import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
@@ -97,7 +98,7 @@ public record ForwardedService(
             new ForwardedService(
                 marked ? s.vip() : Addresses.endpoint(s.vip(), s.port()) + "/" + s.protocol(),
                 marked ? Long.parseLong(mark.group(1)) : 0,
-                !s.state().equals("never_reached"),
+                s.state() != ServiceCondition.NEVER_REACHED,
                 true,
                 Set.of("NAT", "FNAT").contains(s.mode()),
                 s.mode().equals("FNAT"),

@@ -3,6 +3,7 @@ package dev.sluice.cli.doctor;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.WayState;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +47,7 @@ public final class PeersCheck {
   }
 
   private static Finding judge(StatusReport.Peer peer) {
-    if (peer.taking().state().equals("in_step") && peer.giving().state().equals("in_step")) {
+    if (peer.taking().state() == WayState.IN_STEP && peer.giving().state() == WayState.IN_STEP) {
       return Finding.ok(
           SUBJECT,
           "are in sync with "
@@ -55,7 +56,7 @@ public final class PeersCheck {
               + " --dry-run' on the master");
     }
     for (StatusReport.Way way : List.of(peer.giving(), peer.taking())) {
-      if (way.state().equals("behind")) {
+      if (way.state() == WayState.BEHIND) {
         return Finding.warn(
             SUBJECT,
             "are not in sync with " + peer.address() + ": " + way.reason(),

@@ -1,5 +1,6 @@
 package dev.sluice.cli.doctor;
 
+import dev.sluice.api.status.PlaneType;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.PlaneWish;
@@ -29,13 +30,16 @@ public record PlaneCheck(
    */
   public static PlaneCheck of(
       @Nullable StatusReport daemon, @Nullable Configuration configuration) {
-    if (daemon != null && !daemon.plane().kind().equals("none")) {
+    if (daemon != null && daemon.plane().kind() != PlaneType.NONE) {
       StatusReport.Plane plane = daemon.plane();
       String reason = plane.reason() == null ? "" : ", as " + plane.reason();
       return new PlaneCheck(
-          plane.kind().equals("ipvs"),
+          plane.kind() == PlaneType.IPVS,
           Finding.ok(
-              "plane", (plane.kind().equals("xdp") ? "eBPF" : plane.kind()) + " forwards" + reason),
+              "plane",
+              (plane.kind() == PlaneType.XDP ? "eBPF" : plane.kind().word())
+                  + " forwards"
+                  + reason),
           plane.interfaces());
     }
     PlaneWish wish =

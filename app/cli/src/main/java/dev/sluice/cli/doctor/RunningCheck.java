@@ -4,6 +4,7 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Problems;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.api.status.PlaneType;
 import dev.sluice.api.status.ServerTrouble;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.Plane;
@@ -58,7 +59,7 @@ public final class RunningCheck {
     String note = plane.note();
     if (plane.failed() && note != null) {
       findings.add(Finding.fail("plane", note, report.problems(), ProblemCode.PLANE_FAILED));
-    } else if (wanted && plane.kind().equals("none") && note != null) {
+    } else if (wanted && plane.kind() == PlaneType.NONE && note != null) {
       findings.add(
           Finding.warn(
               "plane",
@@ -69,7 +70,7 @@ public final class RunningCheck {
 
   /** A plane that works on other interfaces has not failed, but clients get no answer. */
   private static void unforwarded(StatusReport report, List<Finding> findings) {
-    if (report.plane().failed() || report.plane().kind().equals("none")) {
+    if (report.plane().failed() || report.plane().kind() == PlaneType.NONE) {
       return;
     }
     report.services().stream()
@@ -86,7 +87,7 @@ public final class RunningCheck {
   /** Drops the good news about the machine that the running daemon contradicts. */
   static List<Finding> withoutContradicted(List<Finding> findings, @Nullable StatusReport report) {
     if (report == null
-        || report.plane().kind().equals("none")
+        || report.plane().kind() == PlaneType.NONE
         || report.services().stream().allMatch(s -> s.notForwarded() == null)) {
       return findings;
     }

@@ -4,10 +4,12 @@ import dev.sluice.api.Api;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.request.Request;
+import dev.sluice.api.status.RouteState;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;
@@ -101,7 +103,7 @@ public final class DirectorCall {
     long end = System.nanoTime() + (nanos == null ? 0 : nanos);
     String told = "";
     DirectorAnswer answer = ask(context, request);
-    while (answer.result().equals("refused") && end - System.nanoTime() > 0) {
+    while (answer.result() == MoveResult.REFUSED && end - System.nanoTime() > 0) {
       String why = text(answer, back, site);
       if (!why.equals(told)) {
         context.terminal().err().println("not yet: " + why);
@@ -112,7 +114,7 @@ public final class DirectorCall {
     }
     // Routers move clients within seconds, and name servers within minutes.
     if (site != null
-        && answer.result().equals("nobody")
+        && answer.result() == MoveResult.NOBODY
         && (nanos != null || answer.announced().isEmpty())) {
       answer = awaitClients(context, site, answer, nanos == null ? end + SITE_NANOS : end);
     }
@@ -149,8 +151,8 @@ public final class DirectorCall {
 
   static int status(DirectorAnswer answer) {
     return switch (answer.result()) {
-      case "refused" -> ExitCode.NO;
-      case "nobody" -> ExitCode.FAILED;
+      case REFUSED -> ExitCode.NO;
+      case NOBODY -> ExitCode.FAILED;
       default -> ExitCode.OK;
     };
   }
@@ -160,10 +162,10 @@ public final class DirectorCall {
   }
 
   static String text(DirectorAnswer answer, boolean back, @Nullable String site) {
-    if (site == null || !Set.of("done", "possible").contains(answer.result())) {
+    if (site == null || !Set.of(MoveResult.DONE, MoveResult.POSSIBLE).contains(answer.result())) {
       return text(answer, back);
     }
-    boolean tried = answer.result().equals("possible");
+    boolean tried = answer.result() == MoveResult.POSSIBLE;
     List<String> lines = new ArrayList<>();
     answer.announced().forEach(one -> lines.add(text(one, answer.result(), back)));
     if (answer.connections() != null) {
@@ -197,8 +199,8 @@ public final class DirectorCall {
             .collect(Collectors.joining("\n"));
     String end =
         switch (answer.result()) {
-          case "refused" -> answer.reason() == null ? "nothing was changed" : answer.reason();
-          case "done", "begun" ->
+          case REFUSED -> answer.reason() == null ? "nothing was changed" : answer.reason();
+          case DONE, BEGUN ->
               back
                   ? ""
                   : (moves.isEmpty() ? "no address was here; " : "")
@@ -210,21 +212,21 @@ public final class DirectorCall {
     return String.join("\n", Stream.of(moves, connections, end).filter(s -> !s.isEmpty()).toList());
   }
 
-  private static String text(DirectorAnswer.Announced one, String result, boolean back) {
-    if (result.equals("refused")) {
+  private static String text(DirectorAnswer.Announced one, MoveResult result, boolean back) {
+    if (result == MoveResult.REFUSED) {
       return one.address() + " cannot go: " + one.obstacle();
     }
-    if (one.state().equals("withdrawn")) {
+    if (one.state() == RouteState.WITHDRAWN) {
       return one.address() + " is not announced here; sluice why vip " + one.address();
     }
-    boolean tried = result.equals("possible");
+    boolean tried = result == MoveResult.POSSIBLE;
     if (tried && back) {
       return one.address() + " would no longer be drained";
     }
     return one.address()
         + (tried ? " would be" : " is")
         + " announced as "
-        + one.state()
+        + one.state().word()
         + (back
             ? ""
             : one.others().isEmpty()
@@ -237,20 +239,20 @@ public final class DirectorCall {
     Double took = move.tookMs();
     String master = back ? "this director" : String.valueOf(move.master());
     return switch (move.result()) {
-      case "done" ->
+      case DONE ->
           master
               + " is MASTER of "
               + names
               + (took == null ? "" : String.format(Locale.ROOT, " after %.0f ms", took));
-      case "begun" -> "the other directors were asked to take over " + names;
-      case "possible" ->
+      case BEGUN -> "the other directors were asked to take over " + names;
+      case POSSIBLE ->
           names
               + (back
                   ? " would no longer be on standby"
                   : move.master() == null
                       ? " would be offered to any director that responds: " + move.reason()
                       : " would go to " + move.master());
-      case "refused" -> names + " cannot go: " + move.reason();
+      case REFUSED -> names + " cannot go: " + move.reason();
       default -> names + ": " + move.reason();
     };
   }

@@ -4,10 +4,14 @@ import dev.sluice.api.Api;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.RestartDrain;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.status.FloatingReport;
+import dev.sluice.api.status.InstanceState;
+import dev.sluice.api.status.PlaneType;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.VrrpReport;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;
@@ -70,11 +74,11 @@ public final class RestartDrainCall {
         ? drain.masters().isEmpty()
             && before.vrrp().stream().noneMatch(RestartDrainCall::mayPreempt)
         : before.announce().drainedSince() != null) {
-      return new DirectorAnswer("stays", List.of(), "there is no address to hand over", null);
+      return DirectorAnswer.of(MoveResult.STAYS, "there is no address to hand over");
     }
     String harm = harm(before, drain.masters(), context);
     if (harm != null) {
-      return new DirectorAnswer("refused", List.of(), harm, null);
+      return DirectorAnswer.of(MoveResult.REFUSED, harm);
     }
     Path file = context.runtime().untilRestart();
     if (!Files.isWritable(file.resolveSibling("."))) {
@@ -90,19 +94,19 @@ public final class RestartDrainCall {
       answer = DirectorCall.ask(context, new Request.Director(order));
     } finally {
       // The daemon may have carried out an order that it did not answer.
-      if (answer == null || !answer.result().equals("refused")) {
+      if (answer == null || answer.result() != MoveResult.REFUSED) {
         store(drain, file);
       }
     }
-    return answer.result().equals("done") && !staysAway(context)
-        ? new DirectorAnswer(
-            "nobody", List.of(), "the addresses have come back: 'sluice status' says why", null)
+    return answer.result() == MoveResult.DONE && !staysAway(context)
+        ? DirectorAnswer.of(
+            MoveResult.NOBODY, "the addresses have come back: 'sluice status' says why")
         : answer;
   }
 
   /** Such a backup could become MASTER just before it is killed. */
-  private static boolean mayPreempt(StatusReport.Vrrp instance) {
-    return instance.state().equals("BACKUP")
+  private static boolean mayPreempt(VrrpReport instance) {
+    return instance.state() == InstanceState.BACKUP
         && instance.standsBackSince() == null
         && instance.preempt()
         && instance.masterPriority() > 0
@@ -112,13 +116,13 @@ public final class RestartDrainCall {
   /** Why a handover may fail clients that a restart in place keeps; null: it does not. */
   private static @Nullable String harm(
       StatusReport report, Set<String> masters, Verb.Context context) {
-    if (report.plane().kind().equals("none") && !report.plane().failed()) {
+    if (report.plane().kind() == PlaneType.NONE && !report.plane().failed()) {
       return "this director forwards nothing, and connections that end here cannot be handed over";
     }
     if (report.floatingAddresses().stream().noneMatch(one -> masters.contains(one.instance()))) {
       return null;
     }
-    if (report.plane().kind().equals("ipvs")) {
+    if (report.plane().kind() == PlaneType.IPVS) {
       return "IPVS may drop packets until the provider has moved the floating address";
     }
     String bound =
@@ -174,16 +178,16 @@ public final class RestartDrainCall {
   /** Older daemons only warn of a successor that is drained. Null: the drain is possible. */
   private static @Nullable DirectorAnswer refusal(DirectorAnswer tried) {
     if (tried.connections() != null && tried.connections().contains("is drained, too")) {
-      return new DirectorAnswer("refused", List.of(), "the other director is drained", null);
+      return DirectorAnswer.of(MoveResult.REFUSED, "the other director is drained");
     }
-    return tried.result().equals("refused") ? tried : null;
+    return tried.result() == MoveResult.REFUSED ? tried : null;
   }
 
   /** The instances that are not on standby already. */
   private static Set<String> active(StatusReport report, boolean master) {
     return report.vrrp().stream()
-        .filter(i -> i.standsBackSince() == null && i.state().equals("MASTER") == master)
-        .map(StatusReport.Vrrp::name)
+        .filter(i -> i.standsBackSince() == null && (i.state() == InstanceState.MASTER) == master)
+        .map(VrrpReport::name)
         .collect(Collectors.toSet());
   }
 

@@ -90,8 +90,8 @@ public final class SwitchoverVerb implements Verb {
 
   private static int status(SwitchoverAnswer answer) {
     return switch (answer.result()) {
-      case "done", "stays" -> ExitCode.OK;
-      case "refused" -> ExitCode.NO;
+      case DONE, STAYS -> ExitCode.OK;
+      case REFUSED -> ExitCode.NO;
       default -> ExitCode.FAILED;
     };
   }
@@ -106,7 +106,7 @@ public final class SwitchoverVerb implements Verb {
     String names = String.join(", ", answer.instances());
     Double took = answer.tookMs();
     return switch (answer.result()) {
-      case "done" ->
+      case DONE ->
           (back ? "this director" : String.valueOf(answer.master()))
               + " is MASTER of "
               + names
@@ -116,8 +116,8 @@ public final class SwitchoverVerb implements Verb {
                   : "; this director stays on standby until 'sluice switchover "
                       + answer.instances().getFirst()
                       + " --back'");
-      case "stays" -> names + " is no longer on standby; " + answer.reason();
-      case "refused" -> "no switchover of " + names + ": " + answer.reason();
+      case STAYS -> names + " is no longer on standby; " + answer.reason();
+      case REFUSED -> "no switchover of " + names + ": " + answer.reason();
       default -> names + ": " + answer.reason();
     };
   }

@@ -4,8 +4,13 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Problems;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.api.status.InstanceState;
+import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.SiteReport;
+import dev.sluice.api.status.SiteRole;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.TrackerKind;
+import dev.sluice.api.status.WayState;
 import dev.sluice.linux.Addresses;
 import java.util.List;
 import java.util.stream.Stream;
@@ -26,10 +31,10 @@ record Health(
     List<SiteReport.Address> site) {
   static Health of(StatusReport status) {
     return new Health(
-        status.vrrp().stream().anyMatch(instance -> instance.state().equals("MASTER"))
+        status.vrrp().stream().anyMatch(instance -> instance.state() == InstanceState.MASTER)
             || status.services().stream().anyMatch(service -> !service.clientsStayAway()),
         status.peers().stream()
-            .filter(peer -> !peer.taking().state().equals("apart"))
+            .filter(peer -> peer.taking().state() != WayState.APART)
             .map(StatusReport.Peer::address)
             .toList(),
         status.services(),
@@ -38,7 +43,7 @@ record Health(
                 .flatMap(problems -> problems)
                 .toList()),
         !status.overrides().isEmpty(),
-        status.site() == null || status.site().state().equals("drained")
+        status.site() == null || status.site().state() == SiteRole.DRAINED
             ? List.of()
             : status.site().addresses());
   }
@@ -52,9 +57,10 @@ record Health(
   private static Stream<Problem> undecided(StatusReport status) {
     return status.vrrp().stream()
         .flatMap(instance -> Stream.ofNullable(instance.trackers()).flatMap(List::stream))
-        .filter(tracker -> List.of("script", "program").contains(tracker.kind()))
-        .filter(tracker -> tracker.standing().equals("pending"))
-        .map(tracker -> Subject.tracker(tracker.kind(), tracker.name()))
+        .filter(
+            tracker -> List.of(TrackerKind.SCRIPT, TrackerKind.PROGRAM).contains(tracker.kind()))
+        .filter(tracker -> tracker.isPending())
+        .map(tracker -> Subject.tracker(tracker.kind().word(), tracker.name()))
         .map(subject ->
             ProblemCode.TRACKER_FAILED.of(
                 subject,
@@ -67,7 +73,7 @@ record Health(
     return status.services().stream()
         .filter(s ->
             !status.vrrp().isEmpty()
-                && ("absent".equals(s.serving()) || "unrouted".equals(s.serving())))
+                && (s.serving() == Serving.ABSENT || s.serving() == Serving.UNROUTED))
         .map(s ->
             ProblemCode.SERVICE_UNREACHABLE
                 .of(

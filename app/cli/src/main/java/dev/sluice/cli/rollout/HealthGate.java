@@ -5,6 +5,7 @@ import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Severity;
 import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.Step.Verdict;
+import dev.sluice.api.status.CheckState;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.linux.Addresses;
 import java.time.Duration;
@@ -163,7 +164,7 @@ final class HealthGate {
         lacking = "no result yet";
       } else if (!check.passed() && before.wasDown(service, real)) {
         return of(Verdict.Result.PASSED, name + " is not verified: it was down before the change");
-      } else if (!check.passed() && check.phase().equals("down")) {
+      } else if (!check.passed() && check.phase() == CheckState.DOWN) {
         return of(
             Verdict.Result.FAILED, name + " fails its " + check.type() + ": " + check.evidence());
       } else if (!check.passed()) {

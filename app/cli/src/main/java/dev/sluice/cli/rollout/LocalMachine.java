@@ -5,6 +5,7 @@ import dev.sluice.api.ExitCode;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.config.Candidate;
 import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.api.control.ControlClient;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.rollout.ChangePreview;
@@ -145,7 +146,7 @@ final class LocalMachine implements Machine {
 
   private void order(Request request) {
     ReloadAnswer answer = DaemonQuestion.ask(runtime, request, ReloadAnswer.class);
-    if (!answer.inForce() && !answer.result().equals("no_trial")) {
+    if (!answer.inForce() && answer.result() != ReloadOutcome.NO_TRIAL) {
       throw CommandException.failed(String.valueOf(answer.reason()));
     }
   }

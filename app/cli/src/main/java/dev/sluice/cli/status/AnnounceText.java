@@ -1,13 +1,13 @@
 package dev.sluice.cli.status;
 
 import dev.sluice.api.status.AnnounceReport;
+import dev.sluice.api.status.RouteState;
 import dev.sluice.api.why.Why;
 import dev.sluice.api.why.WhyAnnounced;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.cli.text.TroubleText;
 import java.time.Instant;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** Announced addresses for people. */
@@ -30,10 +30,10 @@ public final class AnnounceText {
     }
     var table = new TextTable("  ");
     for (AnnounceReport.Address a : report.addresses()) {
-      boolean wanted = a.state().equals("up") || a.state().equals("backup");
+
       table.row(
           a.address(),
-          a.state().toUpperCase(Locale.ROOT),
+          a.state().name(),
           HumanUnits.since(a.since(), now),
           a.exportedTo().isEmpty()
               ? "not exported"
@@ -41,7 +41,7 @@ public final class AnnounceText {
                   + String.join(" ", a.exportedTo())
                   + (a.aggregate() == null ? "" : " in " + a.aggregate()),
           a.others().isEmpty() ? "" : "also by " + String.join(" ", a.others()),
-          wanted ? "" : a.reason());
+          a.state().wantsClients() ? "" : a.reason());
     }
     return table.text();
   }
@@ -49,10 +49,10 @@ public final class AnnounceText {
   /** The answer, then each condition, then the changes. */
   public static String why(WhyAnnounced why, Instant now) {
     AnnounceReport.Address a = why.announced();
-    boolean withdrawn = a.state().equals("withdrawn");
+    boolean withdrawn = a.state() == RouteState.WITHDRAWN;
     var text =
         new StringBuilder(a.address())
-            .append(withdrawn ? " is withdrawn" : " is announced as " + a.state())
+            .append(withdrawn ? " is withdrawn" : " is announced as " + a.state().word())
             .append(" for ")
             .append(HumanUnits.since(a.since(), now))
             .append(": ")
@@ -71,7 +71,8 @@ public final class AnnounceText {
     text.append(terms.text());
     if (!why.history().isEmpty()) {
       var history = new TextTable("  ");
-      why.history().forEach(c -> history.row(c.at(), c.from() + " -> " + c.to(), c.cause()));
+      why.history()
+          .forEach(c -> history.row(c.at(), c.from().word() + " -> " + c.to().word(), c.cause()));
       text.append("\nHistory, newest first\n").append(history.text());
     }
     return text.toString();

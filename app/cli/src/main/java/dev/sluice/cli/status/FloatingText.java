@@ -5,7 +5,6 @@ import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.TextTable;
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 
 /** Floating addresses for people. */
 final class FloatingText {
@@ -18,7 +17,7 @@ final class FloatingText {
       String since = a.since();
       table.row(
           a.address(),
-          a.state().toUpperCase(Locale.ROOT),
+          a.state().name(),
           a.holderText() + (since == null ? "" : " for " + HumanUnits.since(since, now)),
           a.provider());
     }

@@ -3,6 +3,8 @@ package dev.sluice.cli.status;
 import dev.sluice.api.problem.ProblemGroup;
 import dev.sluice.api.status.PeerState;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.SyncState;
+import dev.sluice.api.status.WayState;
 import dev.sluice.cli.text.ProblemEntry;
 import dev.sluice.cli.text.TextTable;
 import java.time.Instant;
@@ -32,9 +34,9 @@ public final class PeerText {
           some("", peer.homeless(), " found no room"),
           some("", peer.clashed(), " lost to port clashes"));
       troubleRows(table, state, now);
-      if (state != null && state.sync().equals("down")) {
+      if (state != null && state.sync() == SyncState.DOWN) {
         table.row("    " + peer.taking().reason());
-      } else if (state != null && state.sync().equals("syncing")) {
+      } else if (state != null && state.sync() == SyncState.SYNCING) {
         table.row("    " + ways(peer));
       }
     }
@@ -60,15 +62,15 @@ public final class PeerText {
   }
 
   private static String released(StatusReport.Way way) {
-    return way.state().equals("in_step") ? "in step" : way(way);
+    return way.state() == WayState.IN_STEP ? "in step" : way(way);
   }
 
   private static String services(PeerState state) {
     return switch (state.services()) {
-      case "same" -> state.site() == null ? "same services" : "no drift";
-      case "different" ->
+      case SAME -> state.site() == null ? "same services" : "no drift";
+      case DIFFERENT ->
           state.drifted() == 1 ? "1 service differs" : state.drifted() + " services differ";
-      default -> state.sync().equals("in_sync") ? "services not compared" : "";
+      default -> state.sync() == SyncState.IN_SYNC ? "services not compared" : "";
     };
   }
 
@@ -97,8 +99,8 @@ public final class PeerText {
 
   private static String way(StatusReport.Way way) {
     return switch (way.state()) {
-      case "in_step" -> "in sync";
-      case "snapshot" ->
+      case IN_STEP -> "in sync";
+      case SNAPSHOT ->
           way.reason().isEmpty() ? way.connections() + " connections so far" : way.reason();
       default -> "no: " + way.reason();
     };

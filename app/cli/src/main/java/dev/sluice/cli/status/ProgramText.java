@@ -5,6 +5,8 @@ import dev.sluice.api.problem.ProblemGroup;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.PeerState;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.SyncState;
+import dev.sluice.api.status.TrackerKind;
 import dev.sluice.cli.text.TextTable;
 import java.util.HashSet;
 import java.util.List;
@@ -14,7 +16,6 @@ import java.util.stream.Stream;
 
 /** The section <i>Programs</i> of {@code status}: where each tracked program is down. */
 final class ProgramText {
-  private static final String KIND = "program";
 
   private ProgramText() {}
 
@@ -24,7 +25,7 @@ final class ProgramText {
     Set<String> shown = new HashSet<>();
     report.vrrp().stream()
         .flatMap(instance -> Stream.ofNullable(instance.trackers()).flatMap(List::stream))
-        .filter(tracker -> tracker.kind().equals(KIND) && shown.add(tracker.name()))
+        .filter(tracker -> tracker.kind() == TrackerKind.PROGRAM && shown.add(tracker.name()))
         .forEach(tracker ->
             table.row(
                 tracker.name(),
@@ -35,11 +36,11 @@ final class ProgramText {
 
   /** Peers report only their problems, so nothing shows that a program is up there. */
   private static String downElsewhere(String program, StatusReport report) {
-    Subject subject = Subject.tracker(KIND, program);
+    Subject subject = Subject.tracker(TrackerKind.PROGRAM.word(), program);
     var text = new StringBuilder();
     for (StatusReport.Peer peer : report.peers()) {
       PeerState state = peer.state();
-      if (state == null || state.sync().equals("down")) {
+      if (state == null || state.sync() == SyncState.DOWN) {
         continue;
       }
       if (state.problemGroups().stream()

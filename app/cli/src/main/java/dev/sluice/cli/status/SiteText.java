@@ -1,9 +1,9 @@
 package dev.sluice.cli.status;
 
 import dev.sluice.api.status.SiteReport;
+import dev.sluice.api.status.SiteRole;
 import dev.sluice.cli.text.TextTable;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -17,9 +17,9 @@ final class SiteText {
   /** A line for each site, and one for each address that name servers shall not give out. */
   static String status(SiteReport site) {
     var table = new TextTable("  ");
-    boolean drained = site.state().equals("drained");
+    boolean drained = site.state() == SiteRole.DRAINED;
     for (SiteReport.Line one : site.sites()) {
-      table.row(one.name(), one.state().toUpperCase(Locale.ROOT), servers(one), remarks(one));
+      table.row(one.name(), one.state().name(), servers(one), remarks(one));
     }
     var text = new StringBuilder(table.text());
     List<SiteReport.Address> down =
@@ -47,8 +47,8 @@ final class SiteText {
     String silent = names(site, false);
     String meaning =
         switch (site.state()) {
-          case "drained" -> "until 'sluice undrain site " + site.name() + "'";
-          case "unknown" -> "an older sluice reports no more";
+          case DRAINED -> "until 'sluice undrain site " + site.name() + "'";
+          case UNKNOWN -> "an older sluice reports no more";
           default -> Boolean.FALSE.equals(site.healthy()) ? "clients should use other sites" : "";
         };
     return Stream.of(names(site, true), silent.isEmpty() ? "" : "no answer from " + silent, meaning)

@@ -2,6 +2,9 @@ package dev.sluice.cli.status;
 
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.api.status.InstanceState;
+import dev.sluice.api.status.PlaneType;
+import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.ServerTrouble;
 import dev.sluice.api.status.SourceReport;
 import dev.sluice.api.status.StatusReport;
@@ -14,9 +17,9 @@ import dev.sluice.api.status.StatusReport.Plane;
 import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.api.status.StatusReport.Service;
 import dev.sluice.api.status.StatusReport.Symptom;
-import dev.sluice.api.status.StatusReport.Tracker;
-import dev.sluice.api.status.StatusReport.Vrrp;
 import dev.sluice.api.status.StatusReport.VrrpLoop;
+import dev.sluice.api.status.VrrpReport;
+import dev.sluice.api.status.VrrpReport.Tracker;
 import dev.sluice.api.why.WhyService;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.TextTable;
@@ -197,10 +200,10 @@ public final class StatusText {
   }
 
   private void instanceRows(TextTable table) {
-    for (Vrrp v : report.vrrp()) {
+    for (VrrpReport v : report.vrrp()) {
       table.row(
           v.name(),
-          v.state(),
+          v.state().word(),
           HumanUnits.since(v.since(), now),
           "vrid " + v.vrid(),
           "v" + v.version(),
@@ -223,10 +226,10 @@ public final class StatusText {
   }
 
   /** An instance, and below it its addresses. */
-  private void briefRows(TextTable table, Vrrp v) {
+  private void briefRows(TextTable table, VrrpReport v) {
     table.row(
         v.name(),
-        v.state(),
+        v.state().word(),
         "for " + HumanUnits.since(v.since(), now),
         "priority " + priority(v),
         v.interfaceName() == null ? "" : "on " + v.interfaceName());
@@ -239,7 +242,7 @@ public final class StatusText {
       line.append(' ').append(vip);
     }
     String master =
-        v.state().equals("MASTER")
+        v.state() == InstanceState.MASTER
             ? ""
             : v.master() == null ? " no master is known" : " master is " + v.master();
     if (line.length() + master.length() + 3 > COLUMNS && !master.isEmpty()) {
@@ -254,7 +257,7 @@ public final class StatusText {
   }
 
   /** Why an instance is not as configured. */
-  private void deviations(TextTable table, Vrrp v) {
+  private void deviations(TextTable table, VrrpReport v) {
     if (v.priority() != v.effectivePriority() && !v.priorityTerms().isEmpty()) {
       table.row("    priority " + v.effectivePriority() + ": " + list(v.priorityTerms()));
     }
@@ -268,7 +271,7 @@ public final class StatusText {
     }
   }
 
-  private static String lease(Vrrp v) {
+  private static String lease(VrrpReport v) {
     int seconds = v.lease().seconds();
     return seconds == 0
         ? "addresses never expire (vip_lease 0)"
@@ -277,7 +280,7 @@ public final class StatusText {
             + " s without a running daemon"
             + (v.lease().runs()
                 ? ""
-                : v.state().equals("MASTER")
+                : v.state() == InstanceState.MASTER
                     ? ", once another router has been seen"
                     : ", when MASTER");
   }
@@ -285,16 +288,16 @@ public final class StatusText {
   private void groupRows(TextTable table) {
     report
         .syncGroups()
-        .forEach(g -> table.row(g.name(), g.state(), "", "group of " + list(g.members())));
+        .forEach(g -> table.row(g.name(), g.state().word(), "", "group of " + list(g.members())));
   }
 
   /** The tracked objects of every instance, a line each. */
   String trackers() {
     var table = new TextTable("  ");
-    for (Vrrp v : report.vrrp()) {
+    for (VrrpReport v : report.vrrp()) {
       for (Tracker t : v.trackers()) {
         table.row(
-            t.kind() + " " + t.name(),
+            t.kind().word() + " " + t.name(),
             "of " + v.name(),
             t.standing(),
             t.weight() != 0
@@ -310,12 +313,12 @@ public final class StatusText {
   /** Every virtual address, a line each. */
   String vips() {
     var table = new TextTable("  ");
-    for (Vrrp v : report.vrrp()) {
+    for (VrrpReport v : report.vrrp()) {
       for (String vip : v.vips()) {
         table.row(
             vip,
             "of " + v.name(),
-            v.state(),
+            v.state().word(),
             "master " + (v.master() == null ? "unknown" : v.master()),
             wide ? "for " + HumanUnits.since(v.since(), now) : "",
             wide && v.interfaceName() != null ? "on " + v.interfaceName() : "");
@@ -343,7 +346,7 @@ public final class StatusText {
     for (Bfd b : report.bfd()) {
       table.row(
           b.name(),
-          b.state().toUpperCase(Locale.ROOT),
+          b.state().name(),
           HumanUnits.since(b.since(), now),
           "with " + b.neighbour(),
           b.reason().isEmpty()
@@ -361,7 +364,7 @@ public final class StatusText {
     return new DecimalFormat("0.###", DecimalFormatSymbols.getInstance(Locale.ROOT)).format(millis);
   }
 
-  private static String priority(Vrrp v) {
+  private static String priority(VrrpReport v) {
     return v.priority() == v.effectivePriority()
         ? Integer.toString(v.priority())
         : v.effectivePriority() + " of " + v.priority();
@@ -473,7 +476,7 @@ public final class StatusText {
         + " "
         + s.mode()
         + "  "
-        + s.state().toUpperCase(Locale.ROOT)
+        + s.state().name()
         + " "
         + up
         + "/"
@@ -481,7 +484,7 @@ public final class StatusText {
         + (paused == 0 ? "" : ", " + paused + " paused")
         + (TroubleText.forwardsNothing(report.plane())
             ? ", clients not served"
-            : s.notForwarded() != null && !report.plane().kind().equals("none")
+            : s.notForwarded() != null && report.plane().kind() != PlaneType.NONE
                 ? ", not forwarded"
                 : TroubleText.ofService(signsOf.apply(s)))
         + (wide || s.quorum() > 1 ? "  quorum " + s.quorum() : "")
@@ -493,7 +496,7 @@ public final class StatusText {
         + (s.persistence() == 0 ? "" : "  persistent " + persistence(s))
         + seen(s)
         + (s.synProxy() ? "  SYN proxy on" : "")
-        + (report.plane().kind().equals("ipvs")
+        + (report.plane().kind() == PlaneType.IPVS
                 && s.reals().stream().anyMatch(r -> r.redispatched() != null)
             ? "  no redispatch with IPVS"
             : "")
@@ -543,7 +546,7 @@ public final class StatusText {
     if (r.drain() != null) {
       return HumanUnits.since(r.drain().since(), now);
     }
-    if (r.state().equals("draining") || r.state().equals("maintenance")) {
+    if (r.state().isTakenOut()) {
       // The report does not have the family of a firewall mark, but overrides are named with it.
       String service =
           s.vip().startsWith("fwmark ")
@@ -584,7 +587,7 @@ public final class StatusText {
           "inactive " + HumanUnits.amount(r.inactive()),
           "total " + HumanUnits.amount(r.connections()) + traffic(r.inPackets(), r.inBytes()),
           notes + seen);
-    } else if (check != null && notes.isEmpty() && r.state().equals("up")) {
+    } else if (check != null && notes.isEmpty() && r.state() == ServerCondition.UP) {
       table.rowWithin(COLUMNS, r.label(), state, weight, active, result(check));
     } else {
       table.row(r.label(), state, weight, active, notes + seen);
@@ -656,7 +659,7 @@ public final class StatusText {
         r.label(),
         "of " + s.label(),
         c.type() + " " + c.target(),
-        c.phase(),
+        c.phase().word(),
         HumanUnits.since(c.since(), now),
         (c.passed() ? "passed " : "failed ") + c.inARow() + " in a row",
         c.failed() == 0 ? "" : "failed " + c.failed() + " of " + c.runs(),
@@ -675,9 +678,9 @@ public final class StatusText {
   private String plane() {
     Plane plane = report.plane();
     var table = new TextTable("  ");
-    boolean bpf = plane.kind().equals("xdp");
+    boolean bpf = plane.kind() == PlaneType.XDP;
     table.row(
-        (bpf ? "eBPF, " + attachment(plane) : plane.kind())
+        (bpf ? "eBPF, " + attachment(plane) : plane.kind().word())
             + (plane.reason() == null || (bpf && !wide) ? "" : ", as " + plane.reason())
             + (plane.adopted() ? ", adopted from the previous daemon" : "")
             + (plane.note() == null || plane.failed() ? "" : ": " + plane.note()));
@@ -711,7 +714,9 @@ public final class StatusText {
   /** The scripts, a line each. */
   String scripts() {
     var table = new TextTable("  ");
-    report.scripts().forEach(s -> table.row(s.name(), s.result(), s.evidence(), failed(s.flaps())));
+    report
+        .scripts()
+        .forEach(s -> table.row(s.name(), s.result().word(), s.evidence(), failed(s.flaps())));
     return table.text();
   }
 

@@ -6,6 +6,7 @@ import dev.sluice.api.problem.Problems;
 import dev.sluice.api.problem.Severity;
 import dev.sluice.api.status.PeerState;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.SyncState;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -43,7 +44,7 @@ public record ProblemEntry(ProblemGroup group, @Nullable String peer) {
   /** The critical problems of a peer; none while it is down, as they may have ended. */
   public static List<ProblemEntry> criticalOf(StatusReport.Peer peer) {
     PeerState state = peer.state();
-    if (state == null || state.sync().equals("down")) {
+    if (state == null || state.sync() == SyncState.DOWN) {
       return List.of();
     }
     String name = Objects.requireNonNullElse(state.name(), peer.address());

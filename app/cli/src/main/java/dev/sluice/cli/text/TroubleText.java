@@ -2,6 +2,7 @@ package dev.sluice.cli.text;
 
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.api.status.PlaneType;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.Plane;
 import dev.sluice.api.status.StatusReport.Symptom;
@@ -101,7 +102,7 @@ public final class TroubleText {
 
   /** Whether no service gets any packet to its servers, though it should. */
   public static boolean forwardsNothing(Plane plane) {
-    return plane.failed() && plane.kind().equals("none");
+    return plane.failed() && plane.kind() == PlaneType.NONE;
   }
 
   /** Behind a service's state; empty: as far as is known it serves. */
@@ -117,10 +118,10 @@ public final class TroubleText {
     for (Symptom sign : signs) {
       if (sign.reals().contains(real)) {
         return switch (sign.kind()) {
-          case "behind_router" -> "behind a router; ";
-          case "returning" -> "sends packets back to the director; ";
-          case "no_port" -> "no free local port to it; ";
-          case "refused" -> "refuses clients; ";
+          case BEHIND_ROUTER -> "behind a router; ";
+          case RETURNING -> "sends packets back to the director; ";
+          case NO_PORT -> "no free local port to it; ";
+          case REFUSED -> "refuses clients; ";
           // That of a service without any says it for all.
           default -> sign.nobody() ? "" : "its clients are not served; ";
         };

@@ -1,6 +1,8 @@
 package dev.sluice.cli.top;
 
 import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.api.status.ServerCondition;
+import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.StatusReport.Check;
 import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.cli.status.StatusText;
@@ -122,11 +124,11 @@ final class Columns {
 
   /** The state's word, unless clients are in trouble that the checks do not see. */
   private static String word(ServiceLine s) {
-    boolean unseen = s.state().equals("up");
+    boolean unseen = s.state() == ServiceCondition.UP;
     return switch (s.fault()) {
-      case ALL -> s.state().equals("down") ? "DOWN" : "NOT SERVED";
-      case SOME -> unseen ? "TROUBLE" : s.state().toUpperCase(Locale.ROOT);
-      case MANY, NONE -> s.state().toUpperCase(Locale.ROOT);
+      case ALL -> s.state() == ServiceCondition.DOWN ? "DOWN" : "NOT SERVED";
+      case SOME -> unseen ? "TROUBLE" : s.state().name();
+      case MANY, NONE -> s.state().name();
     };
   }
 
@@ -138,11 +140,11 @@ final class Columns {
     };
   }
 
-  private static Style style(String state) {
+  private static Style style(ServerCondition state) {
     return switch (state) {
-      case "up" -> Style.GOOD;
-      case "down" -> Style.BAD;
-      case "unchecked" -> Style.PLAIN;
+      case UP -> Style.GOOD;
+      case DOWN -> Style.BAD;
+      case UNCHECKED -> Style.PLAIN;
       default -> Style.WARNING;
     };
   }
@@ -152,10 +154,7 @@ final class Columns {
     Instant now = top.reading().at();
     ServiceOverride drained = drained(service, server);
     // It may be down as well.
-    boolean waits =
-        server.drain() != null
-            || server.state().equals("draining")
-            || server.state().equals("maintenance");
+    boolean waits = server.drain() != null || server.state().isTakenOut();
     if (drained != null && waits) {
       String deadline = drained.deadline();
       return deadline == null

@@ -1,14 +1,19 @@
 package dev.sluice.cli.top;
 
 import dev.sluice.api.status.AnnounceReport;
+import dev.sluice.api.status.InstanceState;
 import dev.sluice.api.status.PeerState;
+import dev.sluice.api.status.RouteState;
 import dev.sluice.api.status.SiteReport;
+import dev.sluice.api.status.SiteRole;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.ConnectionTable;
 import dev.sluice.api.status.StatusReport.Interface;
 import dev.sluice.api.status.StatusReport.Peer;
 import dev.sluice.api.status.StatusReport.Plane;
-import dev.sluice.api.status.StatusReport.Vrrp;
+import dev.sluice.api.status.SyncState;
+import dev.sluice.api.status.VrrpReport;
+import dev.sluice.api.status.WayState;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.ProblemEntry;
 import dev.sluice.cli.top.Line.Span;
@@ -17,7 +22,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -75,7 +79,7 @@ final class Header {
             .filter(Objects::nonNull)
             .distinct()
             .collect(Collectors.joining(", "));
-    return Span.of("plane " + plane.kind() + (hooks.isEmpty() ? "" : " (" + hooks + ")"));
+    return Span.of("plane " + plane.kind().word() + (hooks.isEmpty() ? "" : " (" + hooks + ")"));
   }
 
   /** The page of problems has the rest. */
@@ -83,7 +87,7 @@ final class Header {
     PeerState state = peer.state();
     if (state == null) {
       boolean inSync =
-          peer.taking().state().equals("in_step") && peer.giving().state().equals("in_step");
+          peer.taking().state() == WayState.IN_STEP && peer.giving().state() == WayState.IN_STEP;
       return new Span(
           peer.address() + (inSync ? " in sync" : " not in sync"),
           inSync ? Style.PLAIN : Style.WARNING);
@@ -91,20 +95,20 @@ final class Header {
     String name =
         Objects.requireNonNullElse(state.name(), peer.address())
             .replaceFirst("^(\\D[^.]*)\\..*", "$1");
-    if (state.sync().equals("down")) {
+    if (state.sync() == SyncState.DOWN) {
       return new Span(name + " NO ANSWER", Style.BAD);
     }
     if (!ProblemEntry.criticalOf(peer).isEmpty()) {
       return new Span(name + " CRITICAL", Style.BAD);
     }
     int trouble = Objects.requireNonNullElse(state.troubleCount(), 0);
-    boolean calm = state.sync().equals("in_sync") && state.drifted() == 0 && trouble == 0;
+    boolean calm = state.sync() == SyncState.IN_SYNC && state.drifted() == 0 && trouble == 0;
     return new Span(
         name
             + (state.version() == null ? "" : " " + state.version())
             + (state.drifted() > 0
                 ? " differs"
-                : state.sync().equals("one_way") || state.sync().equals("behind")
+                : state.sync() == SyncState.ONE_WAY || state.sync() == SyncState.BEHIND
                     ? " not in sync"
                     : " " + state.text())
             + (trouble == 0 ? "" : ", trouble " + trouble),
@@ -148,24 +152,23 @@ final class Header {
   /** A site that is drained, and how many addresses each class has. */
   static List<Span> announced(@Nullable AnnounceReport report, @Nullable SiteReport site) {
     var parts = new ArrayList<Span>();
-    if (site != null && site.state().equals("drained")) {
+    if (site != null && site.state() == SiteRole.DRAINED) {
       parts.add(new Span("site " + site.name() + " DRAINED", Style.WARNING));
     }
     if (report != null) {
       parts.add(new Span("Announced", Style.TITLE));
-      var counts = new TreeMap<String, Integer>();
+      var counts = new TreeMap<RouteState, Integer>(Comparator.comparing(RouteState::word));
       report.addresses().forEach(a -> counts.merge(a.state(), 1, Integer::sum));
       counts.forEach((state, count) ->
           parts.add(
               new Span(
-                  count + " " + state.toUpperCase(Locale.ROOT),
-                  state.equals("up") || state.equals("backup") ? Style.PLAIN : Style.WARNING)));
+                  count + " " + state.name(), state.wantsClients() ? Style.PLAIN : Style.WARNING)));
     }
     return parts;
   }
 
   /** Those in trouble first: there may be more than the line has room for. */
-  private static List<Span> vrrp(List<Vrrp> instances, Instant now, int columns) {
+  private static List<Span> vrrp(List<VrrpReport> instances, Instant now, int columns) {
     var parts = new ArrayList<Span>();
     parts.add(new Span("VRRP", Style.TITLE));
     if (instances.isEmpty()) {
@@ -173,13 +176,13 @@ final class Header {
     }
     int used = parts.getFirst().text().length();
     int shown = 0;
-    List<Vrrp> sorted =
-        instances.stream().sorted(Comparator.comparing((Vrrp v) -> isWell(v))).toList();
-    for (Vrrp v : sorted) {
+    List<VrrpReport> sorted =
+        instances.stream().sorted(Comparator.comparing((VrrpReport v) -> isWell(v))).toList();
+    for (VrrpReport v : sorted) {
       String text =
           v.name()
               + " "
-              + v.state()
+              + v.state().word()
               + " "
               + HumanUnits.since(v.since(), now)
               + (v.standsBackSince() == null ? "" : " (standby)");
@@ -196,8 +199,8 @@ final class Header {
     return parts;
   }
 
-  private static boolean isWell(Vrrp instance) {
-    return instance.state().equals("MASTER") || instance.state().equals("BACKUP");
+  private static boolean isWell(VrrpReport instance) {
+    return instance.state() == InstanceState.MASTER || instance.state() == InstanceState.BACKUP;
   }
 
   private static List<Span> traffic(Top top) {

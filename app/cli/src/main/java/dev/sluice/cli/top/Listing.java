@@ -95,7 +95,7 @@ final class Listing {
         || has(s.label())
         || has(s.servers())
         || has(s.serverNames())
-        || has(s.state())
+        || has(s.state().word())
         || has(s.trouble());
   }
 

@@ -1,6 +1,8 @@
 package dev.sluice.cli.top;
 
+import dev.sluice.api.OpenEnum;
 import dev.sluice.api.status.ServerTrouble;
+import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.api.status.StatusReport.Service;
@@ -20,7 +22,6 @@ import java.util.stream.Stream;
  * services they are a fifteenth of the whole status.
  *
  * @param name as {@code 192.0.2.10:80/tcp} or {@code fwmark 7}
- * @param state the status's word
  * @param up servers that get new clients
  * @param size all of its servers
  * @param active connections
@@ -32,7 +33,7 @@ import java.util.stream.Stream;
 public record ServiceLine(
     String name,
     String scheduler,
-    String state,
+    ServiceCondition state,
     Fault fault,
     int up,
     int size,
@@ -116,12 +117,12 @@ public record ServiceLine(
   }
 
   private static Fault fault(Service s, List<Symptom> signs) {
-    if (s.state().equals("down") || signs.stream().anyMatch(Symptom::nobody)) {
+    if (s.state() == ServiceCondition.DOWN || signs.stream().anyMatch(Symptom::nobody)) {
       return Fault.ALL;
     }
     return switch (s.state()) {
-      case "below_quorum" -> Fault.MANY;
-      case "up" ->
+      case BELOW_QUORUM -> Fault.MANY;
+      case UP ->
           signs.isEmpty() && s.reals().stream().noneMatch(Real::showsPause)
               ? Fault.NONE
               : Fault.SOME;
@@ -141,7 +142,7 @@ public record ServiceLine(
     if (!signs.isEmpty()) {
       return signs.getFirst().fact();
     }
-    return servers.isEmpty() && s.state().equals("never_reached")
+    return servers.isEmpty() && s.state() == ServiceCondition.NEVER_REACHED
         ? "it receives no packets"
         : servers;
   }
@@ -152,7 +153,7 @@ public record ServiceLine(
             GAP,
             PlainText.of(name),
             PlainText.of(scheduler),
-            state,
+            state.word(),
             fault.name(),
             Integer.toString(up),
             Integer.toString(size),
@@ -182,7 +183,7 @@ public record ServiceLine(
     return new ServiceLine(
         field[0],
         field[1],
-        field[2],
+        OpenEnum.of(ServiceCondition.class, field[2]),
         Fault.valueOf(field[3]),
         Integer.parseInt(field[4]),
         Integer.parseInt(field[5]),

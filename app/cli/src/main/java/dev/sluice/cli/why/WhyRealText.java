@@ -1,5 +1,6 @@
 package dev.sluice.cli.why;
 
+import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.ServerTrouble;
 import dev.sluice.api.status.StatusReport.CheckDetail;
 import dev.sluice.api.status.StatusReport.Real;
@@ -50,7 +51,7 @@ final class WhyRealText {
             ObjectNames.label(
                 p.serviceName(), p.protocol() + " " + Addresses.endpoint(p.vip(), p.port())))
         .append(" is ")
-        .append(r.paused() == null ? r.state() : r.shownState())
+        .append(r.paused() == null ? r.state().word() : r.shownState())
         .append(", weight ")
         .append(r.weight())
         .append(" of ")
@@ -77,8 +78,8 @@ final class WhyRealText {
           .append('\n');
     }
     // Kubernetes drains, too, and has its own sentence.
-    boolean draining = r.state().equals("draining") && why.kubernetes() == null;
-    if (r.drain() != null || draining || r.state().equals("maintenance")) {
+    boolean draining = r.state() == ServerCondition.DRAINING && why.kubernetes() == null;
+    if (r.drain() != null || draining || r.state() == ServerCondition.MAINTENANCE) {
       text.append(
           ("    it is drained and gets no new clients; %d active and %d inactive"
                       + " connections are left;")
@@ -109,7 +110,7 @@ final class WhyRealText {
           .append(' ')
           .append(c.target())
           .append("  ")
-          .append(c.phase())
+          .append(c.phase().word())
           .append(c.since() == null ? "" : verdict(c) + " for " + HumanUnits.since(c.since(), now))
           .append("  ")
           .append(c.at() == null ? "not tried yet" : c.evidence())
@@ -160,13 +161,13 @@ final class WhyRealText {
   /** The state in force, where the phase does not say it: the time is that of the state. */
   private static String verdict(CheckDetail c) {
     return switch (c.phase()) {
-      case "going_down" -> ", up";
-      case "going_up" -> ", down";
+      case GOING_DOWN -> ", up";
+      case GOING_UP -> ", down";
       default -> "";
     };
   }
 
   private static boolean down(CheckDetail c) {
-    return c.phase().equals("down") || c.phase().equals("going_up");
+    return c.phase().isDown();
   }
 }

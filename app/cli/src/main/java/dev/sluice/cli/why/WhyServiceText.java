@@ -1,5 +1,6 @@
 package dev.sluice.cli.why;
 
+import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.ServerTrouble;
 import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.StatusReport.Service;
@@ -23,7 +24,7 @@ final class WhyServiceText {
       text.append(text.isEmpty() ? "" : "\n")
           .append(s.label())
           .append(" is ")
-          .append(s.state().replace('_', ' '))
+          .append(s.state().word().replace('_', ' '))
           .append(TroubleText.ofService(p.signs()))
           .append(
               notForwarded != null
@@ -133,13 +134,13 @@ final class WhyServiceText {
   /** Says that clients do not come to this director; empty: they do. */
   private static String whereClientsGo(Service s) {
     return switch (s.serving()) {
-      case "standby", "elsewhere" ->
+      case STANDBY, ELSEWHERE ->
           "  this director does not serve it: the VRRP instance with "
               + s.vip()
               + " is not MASTER here\n";
-      case "withdrawn" ->
+      case WITHDRAWN ->
           "  no client comes here: the address is not announced; sluice why vip " + s.vip() + "\n";
-      case "absent", "unrouted" ->
+      case ABSENT, UNROUTED ->
           "  no client comes here: neither a device nor a VRRP instance has "
               + s.vip()
               + "; 'virtual_ipaddress' of an instance brings it\n";
@@ -154,7 +155,7 @@ final class WhyServiceText {
         + "\n"
         + remedy(s)
         + s.reals().stream()
-            .filter(r -> r.state().equals("down"))
+            .filter(r -> r.state() == ServerCondition.DOWN)
             .findFirst()
             .map(r ->
                 "  history and details: sluice why real "
@@ -168,7 +169,7 @@ final class WhyServiceText {
     boolean unusable =
         s.reals().stream().anyMatch(r -> r.check() != null && r.check().remedy() != null);
     boolean drained =
-        s.condition() != ServiceCondition.DEGRADED
+        s.state() != ServiceCondition.DEGRADED
             && s.reals().stream().anyMatch(r -> r.drain() != null);
     return unusable || drained
         ? ServerTrouble.of(StatusText.serviceName(s), s).stream()
@@ -186,8 +187,8 @@ final class WhyServiceText {
             || !otherDrops(s).isEmpty()
             || s.reals().stream().anyMatch(r -> r.paused() != null);
     return switch (s.state()) {
-      case "down", "below_quorum", "degraded" -> whichServers(s);
-      case "never_reached" -> ": it receives no packets\n";
+      case DOWN, BELOW_QUORUM, DEGRADED -> whichServers(s);
+      case NEVER_REACHED -> ": it receives no packets\n";
       default ->
           s.protocol().equals("udp")
               ? ": with UDP, sluice cannot tell whether clients get replies\n"

@@ -1,7 +1,7 @@
 package dev.sluice.cli.why;
 
-import dev.sluice.api.status.StatusReport.Decision;
-import dev.sluice.api.status.StatusReport.Transition;
+import dev.sluice.api.status.VrrpReport.Decision;
+import dev.sluice.api.status.VrrpReport.Transition;
 import dev.sluice.api.why.Why;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.TextTable;
@@ -32,7 +32,7 @@ final class WhyText {
     var text = new StringBuilder();
     text.append(why.instance())
         .append(" is ")
-        .append(why.state())
+        .append(why.state().word())
         .append(" for ")
         .append(HumanUnits.since(why.since(), now))
         .append("; ")
@@ -58,7 +58,8 @@ final class WhyText {
       text.append("\nDecisions, oldest first\n");
       var decisions = new TextTable("  ");
       for (Decision d : why.decisions()) {
-        decisions.row(d.at(), d.state(), "priority " + d.priority() + " = " + d.terms(), d.text());
+        decisions.row(
+            d.at(), d.state().word(), "priority " + d.priority() + " = " + d.terms(), d.text());
       }
       text.append(decisions.text());
     }
@@ -68,7 +69,7 @@ final class WhyText {
       for (Transition t : why.history()) {
         history.row(
             t.at(),
-            t.from() + " -> " + t.to(),
+            t.from().word() + " -> " + t.to().word(),
             "priority " + t.priority() + " = " + t.terms(),
             t.cause());
       }

@@ -9,7 +9,7 @@ import dev.sluice.api.event.Event;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.status.AnnounceReport;
 import dev.sluice.api.status.StatusReport;
-import dev.sluice.api.status.StatusReport.Vrrp;
+import dev.sluice.api.status.VrrpReport;
 import dev.sluice.api.why.Why;
 import dev.sluice.api.why.WhyAnnounced;
 import dev.sluice.api.why.WhyAnswer;
@@ -156,7 +156,7 @@ public final class WhyVerb implements Verb {
   /** The names of the daemon's objects of a kind. */
   public static List<String> names(StatusReport report, String kind) {
     return switch (kind) {
-      case "instance" -> report.vrrp().stream().map(Vrrp::name).toList();
+      case "instance" -> report.vrrp().stream().map(VrrpReport::name).toList();
       case "vip" ->
           Stream.concat(
                   report.vrrp().stream().flatMap(v -> v.vips().stream()),

@@ -9,6 +9,7 @@ import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.config.Candidate;
 import dev.sluice.api.config.DiffAnswer;
 import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.api.control.ControlServer;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.status.StatusReport;
@@ -78,7 +79,8 @@ class ConfigurationVerbsTest {
         yield onTrial
             ? reload(List.of("vrrp_instance web removed"))
             : Answer.of(
-                new ReloadAnswer("no_trial", "", 3, 0, 0, List.of(), "no trial", List.of()));
+                new ReloadAnswer(
+                    ReloadOutcome.NO_TRIAL, "", 3, 0, 0, List.of(), "no trial", List.of()));
       }
       case Request.Status _ ->
           Answer.of(Api.from(StatusReport.class, "{\"config_file\":\"" + inForce + "\"}"));
@@ -89,8 +91,9 @@ class ConfigurationVerbsTest {
   private Answer reload(List<String> changes) {
     return Answer.of(
         refuses
-            ? new ReloadAnswer("refused", "file", 3, 0, 0, List.of(), "line 3 is wrong", List.of())
-            : new ReloadAnswer("in_force", "file", 4, 0, 0, changes, null, List.of()));
+            ? new ReloadAnswer(
+                ReloadOutcome.REFUSED, "file", 3, 0, 0, List.of(), "line 3 is wrong", List.of())
+            : new ReloadAnswer(ReloadOutcome.IN_FORCE, "file", 4, 0, 0, changes, null, List.of()));
   }
 
   private String text(@Nullable Candidate candidate) {

@@ -3,6 +3,7 @@ package dev.sluice.cli.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.config.DriftAnswer;
+import dev.sluice.api.config.DriftState;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -12,14 +13,15 @@ import org.junit.jupiter.api.Test;
 
 class DriftTextTest {
   private static final DriftAnswer.Peer SAME =
-      new DriftAnswer.Peer("192.0.2.2", "lb2", "same", null, List.of(), false);
+      new DriftAnswer.Peer("192.0.2.2", "lb2", DriftState.SAME, null, List.of(), false);
   private static final DriftAnswer.Peer AWAY =
-      new DriftAnswer.Peer("192.0.2.3", null, "unknown", "it does not answer", List.of(), false);
+      new DriftAnswer.Peer(
+          "192.0.2.3", null, DriftState.UNKNOWN, "it does not answer", List.of(), false);
   private static final DriftAnswer.Peer OTHER =
       new DriftAnswer.Peer(
           "192.0.2.4",
           "lb4",
-          "different",
+          DriftState.DIFFERENT,
           null,
           List.of(
               new DriftAnswer.Difference("192.0.2.10:80/tcp", null, "lb_algo", "rr", "wlc"),

@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.api.status.PlaneType;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.Peer;
 import dev.sluice.api.status.StatusReport.Way;
+import dev.sluice.api.status.WayState;
+import dev.sluice.api.testing.Samples;
 import dev.sluice.cli.doctor.Finding.Level;
 import java.util.List;
 import java.util.Map;
@@ -15,13 +18,14 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class PeersCheckTest {
-  private static final Way IN_STEP = new Way("in_step", "", 7, 80.0);
-  private static final Way COMING = new Way("snapshot", "", 7, null);
+  private static final Way IN_STEP = Samples.of(Way.class, WayState.IN_STEP, "", 7, 80.0);
+  private static final Way COMING = Samples.of(Way.class, WayState.SNAPSHOT, "", 7);
 
   private static List<Finding> examine(Way taking, Way giving, Problem... problems) {
     return PeersCheck.examine(
-        report(List.of(), List.of(new Peer("192.0.2.2", taking, giving, 0, 0, 0)), null)
-            .with(List.of(problems)));
+        Samples.withProblems(
+            report(List.of(), List.of(Samples.of(Peer.class, "192.0.2.2", taking, giving)), null),
+            List.of(problems)));
   }
 
   /** A daemon's report that only has these peers. */
@@ -31,7 +35,8 @@ class PeersCheckTest {
 
   private static StatusReport report(
       List<String> warnings, List<Peer> peers, @Nullable String refusal) {
-    return StatusReport.asConfigured(
+    return Samples.of(
+        StatusReport.class,
         "0.1",
         1,
         1,
@@ -41,7 +46,7 @@ class PeersCheckTest {
         List.of(),
         List.of(),
         List.of(),
-        new StatusReport.Plane("xdp", "auto", false, List.of(), Map.of(), null, null, false),
+        Samples.of(StatusReport.Plane.class, PlaneType.XDP, "auto", false, List.of(), Map.of()),
         List.of(),
         warnings,
         new StatusReport.VrrpLoop(true, 1, 1, 1, 1, Map.of()),

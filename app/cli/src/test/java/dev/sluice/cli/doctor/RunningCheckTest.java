@@ -2,11 +2,17 @@ package dev.sluice.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.OpenEnum;
+import dev.sluice.api.status.PlaneType;
+import dev.sluice.api.status.ServerCondition;
+import dev.sluice.api.status.ServiceCondition;
+import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.Check;
 import dev.sluice.api.status.StatusReport.Plane;
 import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.api.status.StatusReport.Service;
+import dev.sluice.api.testing.Samples;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -20,19 +26,33 @@ class RunningCheckTest {
 
   private static Real server(String address, String state) {
     var check = new Check("TCP_CHECK", state.equals("up"), "connection refused", 1, null);
-    return new Real(address, 80, 1, 1, state, 0, 0, 0, 0, 0, check, List.of(), false);
+    return Samples.of(
+        Real.class,
+        address,
+        80,
+        1,
+        1,
+        OpenEnum.of(ServerCondition.class, state),
+        0,
+        0,
+        0,
+        0,
+        0,
+        check,
+        List.of());
   }
 
   private static List<String> complaints(
       @Nullable String planeFault, String state, Real... servers) {
     var service =
-        new Service(
+        Samples.of(
+            Service.class,
             "192.0.2.1",
             80,
             "tcp",
             "rr",
             "NAT",
-            state,
+            OpenEnum.of(ServiceCondition.class, state),
             1,
             null,
             false,
@@ -41,11 +61,10 @@ class RunningCheckTest {
             0,
             Arrays.asList(servers),
             false,
-            "master",
-            0,
-            0);
+            Serving.MASTER);
     var report =
-        StatusReport.asConfigured(
+        Samples.of(
+            StatusReport.class,
             "0.1",
             1,
             1,
@@ -55,8 +74,16 @@ class RunningCheckTest {
             List.of(),
             List.of(),
             List.of(service),
-            new Plane(
-                "none", "none", false, List.of(), Map.of(), planeFault, null, planeFault != null),
+            Samples.of(
+                Plane.class,
+                PlaneType.NONE,
+                "none",
+                false,
+                List.of(),
+                Map.of(),
+                planeFault,
+                null,
+                planeFault != null),
             List.of(),
             List.of(),
             new StatusReport.VrrpLoop(true, 1, 1, 1, 1, Map.of()),

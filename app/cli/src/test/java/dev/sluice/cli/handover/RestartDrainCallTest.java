@@ -7,12 +7,12 @@ import dev.sluice.api.Api;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.control.ControlServer;
 import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.CommandLine;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,7 +58,7 @@ class RestartDrainCallTest {
              "peers":[{"address":"192.0.2.2","state":{"trouble":[],"trouble_count":%s}}]}
             """
                 .formatted(local, plane, floating, provider, problems));
-    var refusal = new DirectorAnswer("refused", List.of(), "the daemon was asked", null);
+    var refusal = DirectorAnswer.of(MoveResult.REFUSED, "the daemon was asked");
     try (ControlServer _ =
         ControlServer.open(
             RuntimeDir.of(folder.toString(), Map.of()),

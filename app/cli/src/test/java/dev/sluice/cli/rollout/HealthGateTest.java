@@ -3,12 +3,18 @@ package dev.sluice.cli.rollout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Api;
+import dev.sluice.api.OpenEnum;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.Step.Verdict.Result;
+import dev.sluice.api.status.CheckState;
+import dev.sluice.api.status.ServerCondition;
+import dev.sluice.api.status.ServiceCondition;
+import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.testing.Samples;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -59,7 +65,7 @@ class HealthGateTest {
         new StatusReport.CheckDetail(
             "TCP_CHECK",
             "",
-            phase,
+            OpenEnum.of(CheckState.class, phase),
             phase.equals("up"),
             "evidence",
             0,
@@ -72,16 +78,29 @@ class HealthGateTest {
             List.of());
     var check = new StatusReport.Check("TCP_CHECK", !phase.equals("down"), "evidence", 0, null);
     var real =
-        new StatusReport.Real(
-            server, port, 1, 1, phase, 0, 0, 0, 0, 0, check, List.of(detail), false);
+        Samples.of(
+            StatusReport.Real.class,
+            server,
+            port,
+            1,
+            1,
+            OpenEnum.of(ServerCondition.class, phase),
+            0,
+            0,
+            0,
+            0,
+            0,
+            check,
+            List.of(detail));
     var service =
-        new StatusReport.Service(
+        Samples.of(
+            StatusReport.Service.class,
             "192.0.2.10",
             port,
             "tcp",
             "wlc",
             "DR",
-            "up",
+            ServiceCondition.UP,
             1,
             null,
             false,
@@ -90,9 +109,7 @@ class HealthGateTest {
             0,
             List.of(real),
             false,
-            "standby",
-            0,
-            0);
+            Serving.STANDBY);
     return new Health(false, List.of(), List.of(service), List.of(problems), false, List.of());
   }
 

@@ -22,7 +22,10 @@ class EventsVerbTest {
           "192.0.2.10:80/tcp",
           null,
           "down",
-          "no connection within 1 s");
+          "no connection within 1 s",
+          null,
+          null,
+          null);
 
   @Test
   void anEventIsALineInEachForm() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.Api;
 import dev.sluice.api.status.ServerTrouble;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.testing.Samples;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -51,7 +52,10 @@ class ReadmeStatusTest {
     var problem = ServerTrouble.of(StatusText.serviceName(service), service).getFirst();
     var screen = new ByteArrayOutputStream();
     try (var out = new PrintStream(screen, false, StandardCharsets.UTF_8)) {
-      new StatusText(report.with(List.of(problem.begunAt(NOW.minusSeconds(41)))), NOW, false)
+      new StatusText(
+              Samples.withProblems(report, List.of(problem.begunAt(NOW.minusSeconds(41)))),
+              NOW,
+              false)
           .print(out);
     }
 

@@ -3,9 +3,11 @@ package dev.sluice.cli.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Api;
+import dev.sluice.api.status.SiteCondition;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.api.status.SiteReport.Director;
 import dev.sluice.api.status.SiteReport.Line;
+import dev.sluice.api.status.SiteRole;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -20,22 +22,30 @@ class SiteTextTest {
         List.of(
             new Line(
                 "north",
-                "serving",
+                SiteCondition.SERVING,
                 true,
                 2,
                 2,
                 List.of(new Director("n1", null, true, true), peer("n2", true))),
             new Line(
                 "south",
-                "unreachable",
+                SiteCondition.UNREACHABLE,
                 null,
                 null,
                 null,
                 List.of(peer("s1", false), peer("s2", false))),
-            new Line("east", "borrowing", false, 0, 1, List.of(peer("e1", true))),
-            new Line("west", "drained", false, 3, 3, List.of(peer("w1", true), peer("w2", false))));
+            new Line("east", SiteCondition.BORROWING, false, 0, 1, List.of(peer("e1", true))),
+            new Line(
+                "west",
+                SiteCondition.DRAINED,
+                false,
+                3,
+                3,
+                List.of(peer("w1", true), peer("w2", false))));
 
-    assertThat(SiteText.status(new SiteReport("north", "up", List.of(), List.of(), sites)).lines())
+    assertThat(
+            SiteText.status(new SiteReport("north", SiteRole.UP, List.of(), List.of(), sites))
+                .lines())
         .containsExactly(
             "  north  SERVING      2 of 2 servers up  n1 (here), n2",
             "  south  UNREACHABLE                     no answer from s1, s2",

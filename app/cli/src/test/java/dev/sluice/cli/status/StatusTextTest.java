@@ -3,6 +3,13 @@ package dev.sluice.cli.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Api;
+import dev.sluice.api.status.InstanceState;
+import dev.sluice.api.status.PlaneType;
+import dev.sluice.api.status.ScriptResult;
+import dev.sluice.api.status.ServerCondition;
+import dev.sluice.api.status.ServiceCondition;
+import dev.sluice.api.status.Serving;
+import dev.sluice.api.status.SessionState;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.Bfd;
 import dev.sluice.api.status.StatusReport.Check;
@@ -12,7 +19,9 @@ import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.api.status.StatusReport.Script;
 import dev.sluice.api.status.StatusReport.Service;
 import dev.sluice.api.status.StatusReport.SyncGroup;
-import dev.sluice.api.status.StatusReport.Vrrp;
+import dev.sluice.api.status.SymptomKind;
+import dev.sluice.api.status.VrrpReport;
+import dev.sluice.api.testing.Samples;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.ProblemReports;
 import java.io.ByteArrayOutputStream;
@@ -29,16 +38,18 @@ public class StatusTextTest {
   private static final Instant NOW = Instant.parse("2026-11-01T12:00:00Z");
 
   public static final StatusReport REPORT =
-      StatusReport.asConfigured(
+      Samples.of(
+          StatusReport.class,
           "0.1",
           4242,
           3,
           "/etc/keepalived/keepalived.conf",
           "2026-10-29T10:00:00Z",
           List.of(
-              new Vrrp(
+              Samples.of(
+                  VrrpReport.class,
                   "VI_1",
-                  "MASTER",
+                  InstanceState.MASTER,
                   51,
                   2,
                   "eth0",
@@ -61,11 +72,11 @@ public class StatusTextTest {
                   List.of(),
                   List.of(),
                   List.of(),
-                  new StatusReport.Lease(10, true),
-                  null),
-              new Vrrp(
+                  new VrrpReport.Lease(10, true)),
+              Samples.of(
+                  VrrpReport.class,
                   "VI_LONG_NAME",
-                  "FAULT",
+                  InstanceState.FAULT,
                   7,
                   3,
                   "eth1",
@@ -88,18 +99,18 @@ public class StatusTextTest {
                   List.of(),
                   List.of(),
                   List.of(),
-                  new StatusReport.Lease(0, false),
-                  null)),
-          List.of(new SyncGroup("G", "MASTER", List.of("VI_1", "VI_LONG_NAME"))),
-          List.of(new Script("chk", "bad", "exit 1", 2)),
+                  new VrrpReport.Lease(0, false))),
+          List.of(new SyncGroup("G", InstanceState.MASTER, List.of("VI_1", "VI_LONG_NAME"))),
+          List.of(new Script("chk", ScriptResult.BAD, "exit 1", 2)),
           List.of(
-              new Service(
+              Samples.of(
+                  Service.class,
                   "192.0.2.10",
                   443,
                   "tcp",
                   "wrr",
                   "DR",
-                  "degraded",
+                  ServiceCondition.DEGRADED,
                   1,
                   "10.1.0.99:443",
                   false,
@@ -107,26 +118,27 @@ public class StatusTextTest {
                   1_200_000,
                   99_950_000_000L,
                   List.of(
-                      new Real(
+                      Samples.of(
+                          Real.class,
                           "10.1.0.11",
                           443,
                           3,
                           3,
-                          "up",
+                          ServerCondition.UP,
                           82,
                           1500,
                           82_000,
                           9,
                           9,
                           new Check("HTTP_GET", true, "200 for /", 4.1, "2026-10-28T12:00:00Z"),
-                          List.of(),
-                          false),
-                      new Real(
+                          List.of()),
+                      Samples.of(
+                          Real.class,
                           "10.1.0.13",
                           443,
                           0,
                           1,
-                          "down",
+                          ServerCondition.DOWN,
                           0,
                           0,
                           5,
@@ -138,19 +150,19 @@ public class StatusTextTest {
                               "503 for /, expected 200",
                               12.0,
                               "2026-11-01T11:59:19Z"),
-                          List.of(),
-                          false)),
+                          List.of())),
                   false,
-                  "master",
+                  Serving.MASTER,
                   300,
                   24),
-              new Service(
+              Samples.of(
+                  Service.class,
                   "2001:db8::10",
                   53,
                   "udp",
                   "rr",
                   "DR",
-                  "up",
+                  ServiceCondition.UP,
                   1,
                   null,
                   false,
@@ -158,26 +170,25 @@ public class StatusTextTest {
                   0,
                   0,
                   List.of(
-                      new Real(
+                      Samples.of(
+                          Real.class,
                           "2001:db8::53",
                           53,
                           1,
                           1,
-                          "unchecked",
+                          ServerCondition.UNCHECKED,
                           0,
                           0,
                           0,
                           0,
                           0,
                           null,
-                          List.of(),
-                          false)),
+                          List.of())),
                   false,
-                  "master",
-                  0,
-                  0)),
-          new Plane(
-              "xdp",
+                  Serving.MASTER)),
+          Samples.of(
+              Plane.class,
+              PlaneType.XDP,
               "auto",
               true,
               List.of(
@@ -185,12 +196,11 @@ public class StatusTextTest {
                   new Interface("eth1", 3, null, "belongs to br0")),
               Map.of("FORWARD", 12L, "DROP", 1L),
               null,
-              new StatusReport.ConnectionTable(1_200, 1_048_576, false),
-              false),
+              new StatusReport.ConnectionTable(1_200, 1_048_576, false)),
           List.of(
               new Bfd(
                   "left",
-                  "up",
+                  SessionState.UP,
                   "10.0.0.2",
                   "2026-11-01T11:57:30Z",
                   "",
@@ -201,7 +211,7 @@ public class StatusTextTest {
                   Map.of("sent", 9L)),
               new Bfd(
                   "right",
-                  "down",
+                  SessionState.DOWN,
                   "10.0.0.3",
                   "2026-11-01T11:59:19Z",
                   "control detection time expired",
@@ -367,7 +377,7 @@ public class StatusTextTest {
             reads[0]++;
             String vip = "192.0.2." + i;
             return new StatusReport.Symptom(
-                "refused",
+                SymptomKind.REFUSED,
                 vip,
                 vip + ":80/tcp",
                 List.of(),
@@ -389,13 +399,14 @@ public class StatusTextTest {
     List<Service> services =
         signs.stream()
             .map(sign ->
-                new Service(
+                Samples.of(
+                    Service.class,
                     String.valueOf(sign.vip()),
                     80,
                     "tcp",
                     "rr",
                     "NAT",
-                    "up",
+                    ServiceCondition.UP,
                     1,
                     null,
                     false,
@@ -404,7 +415,7 @@ public class StatusTextTest {
                     0,
                     List.of(),
                     false,
-                    "master",
+                    Serving.MASTER,
                     0,
                     32))
             .toList();
@@ -414,7 +425,8 @@ public class StatusTextTest {
     String text =
         text(
             new StatusText(
-                StatusReport.asConfigured(
+                Samples.of(
+                    StatusReport.class,
                     REPORT.version(),
                     REPORT.pid(),
                     REPORT.generation(),

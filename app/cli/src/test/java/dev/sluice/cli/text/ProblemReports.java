@@ -1,5 +1,7 @@
 package dev.sluice.cli.text;
 
+import dev.sluice.api.OpenEnum;
+import dev.sluice.api.config.DriftState;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.ProblemGroup;
@@ -7,6 +9,9 @@ import dev.sluice.api.problem.Problems;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.PeerState;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.SyncState;
+import dev.sluice.api.status.WayState;
+import dev.sluice.api.testing.Samples;
 import dev.sluice.cli.status.StatusTextTest;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -45,27 +50,29 @@ public final class ProblemReports {
 
   /** The peer lb2, which has sent the first two groups of these problems. */
   public static StatusReport.Peer peer(String sync, List<Problem> problems) {
-    var way = new StatusReport.Way("in_step", "", 0, null);
+    var way = Samples.of(StatusReport.Way.class, WayState.IN_STEP, "");
     List<ProblemGroup> worst = Problems.fold(problems).stream().limit(2).toList();
     var state =
         new PeerState(
             "lb2",
             "1.0",
             null,
-            sync,
+            OpenEnum.of(SyncState.class, sync),
             "in sync",
-            "same",
+            DriftState.SAME,
             0,
             List.of(),
             problems.size(),
             List.of(),
             worst);
-    return new StatusReport.Peer("192.0.2.2", way, way, 0, 0, 0, state);
+    return Samples.of(StatusReport.Peer.class, "192.0.2.2", way, way, 0, 0, 0, state);
   }
 
   public static StatusReport report(List<Problem> problems, StatusReport.Peer... peers) {
     StatusReport usual = StatusTextTest.REPORT;
-    return StatusReport.asConfigured(
+    StatusReport report =
+        Samples.of(
+            StatusReport.class,
             "1.0",
             1,
             1,
@@ -83,7 +90,7 @@ public final class ProblemReports {
             Map.of(),
             List.of(peers),
             null,
-            List.of())
-        .with(problems);
+            List.of());
+    return Samples.withProblems(report, problems);
   }
 }

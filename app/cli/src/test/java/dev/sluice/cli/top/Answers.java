@@ -1,21 +1,29 @@
 package dev.sluice.cli.top;
 
+import dev.sluice.api.OpenEnum;
 import dev.sluice.api.override.ServiceChange.Then;
 import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.api.status.InstanceState;
+import dev.sluice.api.status.PlaneType;
+import dev.sluice.api.status.ServerCondition;
+import dev.sluice.api.status.ServiceCondition;
+import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.Check;
 import dev.sluice.api.status.StatusReport.ConnectionTable;
 import dev.sluice.api.status.StatusReport.Interface;
-import dev.sluice.api.status.StatusReport.Lease;
 import dev.sluice.api.status.StatusReport.Peer;
 import dev.sluice.api.status.StatusReport.Plane;
 import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.api.status.StatusReport.Service;
-import dev.sluice.api.status.StatusReport.Vrrp;
 import dev.sluice.api.status.StatusReport.Way;
+import dev.sluice.api.status.VrrpReport;
+import dev.sluice.api.status.VrrpReport.Lease;
+import dev.sluice.api.status.WayState;
+import dev.sluice.api.testing.Samples;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -63,34 +71,34 @@ final class Answers {
             "degraded",
             36_400L * number,
             server("10.1.0.11", 443),
-            new Real(
+            Samples.of(
+                Real.class,
                 "10.1.0.12",
                 443,
                 0,
                 100,
-                "draining",
+                ServerCondition.DRAINING,
                 1_100,
                 3,
                 5_000,
                 0,
                 0,
                 check(true),
-                none(),
-                false),
-            new Real(
+                none()),
+            Samples.of(
+                Real.class,
                 "10.1.0.13",
                 443,
                 0,
                 100,
-                "down",
+                ServerCondition.DOWN,
                 0,
                 0,
                 5_000,
                 0,
                 0,
                 new Check("HTTP_GET", false, "HTTP 503, expected 200", 4, "2026-12-22T11:59:19Z"),
-                none(),
-                false)),
+                none())),
         service("192.0.2.20", 80, "tcp", "wlc", "up", 200L * number, server("10.1.0.21", 80)));
   }
 
@@ -103,20 +111,20 @@ final class Answers {
   }
 
   static Real server(String address, int port) {
-    return new Real(
+    return Samples.of(
+        Real.class,
         address,
         port,
         100,
         100,
-        "up",
+        ServerCondition.UP,
         82_000,
         40,
         90_000,
         900_000,
         90_000,
         check(true),
-        none(),
-        false);
+        none());
   }
 
   /** With ten packets of a hundred bytes for each connection. */
@@ -128,13 +136,14 @@ final class Answers {
       String state,
       long connections,
       Real... servers) {
-    return new Service(
+    return Samples.of(
+        Service.class,
         vip,
         port,
         protocol,
         scheduler,
         "NAT",
-        state,
+        OpenEnum.of(ServiceCondition.class, state),
         1,
         null,
         false,
@@ -143,22 +152,18 @@ final class Answers {
         1_000 * connections,
         List.of(servers),
         false,
-        "master",
+        Serving.MASTER,
         0,
         32,
         9 * connections,
-        9_000 * connections,
-        null,
-        null,
-        false,
-        false,
-        null);
+        9_000 * connections);
   }
 
-  private static Vrrp vrrp(String name, String state, String since) {
-    return new Vrrp(
+  private static VrrpReport vrrp(String name, String state, String since) {
+    return Samples.of(
+        VrrpReport.class,
         name,
-        state,
+        OpenEnum.of(InstanceState.class, state),
         51,
         3,
         "eth0",
@@ -181,20 +186,20 @@ final class Answers {
         List.of(),
         List.of(),
         List.of(),
-        new Lease(10, true),
-        null);
+        new Lease(10, true));
   }
 
   private static StatusReport head(List<Service> services) {
     List<Problem> problems =
         services.stream()
-            .filter(s -> s.state().equals("degraded"))
+            .filter(s -> s.state() == ServiceCondition.DEGRADED)
             .map(s -> Subject.of(Subject.Kind.SERVICE, ServiceLine.name(s)))
             .map(s -> ProblemCode.SERVERS_DOWN.of(s, s.id() + ": 1 of 3 servers is down"))
             .toList();
     @Nullable String nothing = null;
-    var step = new Way("in_step", "", 7, null);
-    return new StatusReport(
+    var step = Samples.of(Way.class, WayState.IN_STEP, "", 7);
+    return Samples.of(
+        StatusReport.class,
         "1.0",
         4242,
         42,
@@ -207,21 +212,21 @@ final class Answers {
         List.of(),
         List.of(),
         services,
-        new Plane(
-            "xdp",
+        Samples.of(
+            Plane.class,
+            PlaneType.XDP,
             "auto",
             false,
             List.of(new Interface("eth0", 2, "native", "")),
             Map.of(),
             null,
-            new ConnectionTable(812_345, 4_194_304, false),
-            false),
+            new ConnectionTable(812_345, 4_194_304, false)),
         List.of(),
         List.of(),
         new StatusReport.VrrpLoop(true, 1, 0, 0, 0, Map.of()),
         List.of(),
         Map.of(),
-        List.of(new Peer("192.0.2.2", step, step, 0, 0, 0)),
+        List.of(Samples.of(Peer.class, "192.0.2.2", step, step)),
         nothing,
         List.of(),
         List.of(
@@ -243,7 +248,6 @@ final class Answers {
         List.of(),
         null,
         List.of(),
-        problems,
-        0);
+        problems);
   }
 }

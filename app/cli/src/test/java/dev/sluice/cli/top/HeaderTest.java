@@ -2,10 +2,17 @@ package dev.sluice.cli.top;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.OpenEnum;
+import dev.sluice.api.config.DriftState;
 import dev.sluice.api.status.AnnounceReport;
 import dev.sluice.api.status.PeerState;
+import dev.sluice.api.status.RouteState;
 import dev.sluice.api.status.SiteReport;
+import dev.sluice.api.status.SiteRole;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.SyncState;
+import dev.sluice.api.status.WayState;
+import dev.sluice.api.testing.Samples;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -16,30 +23,33 @@ class HeaderTest {
   void aDrainIsNoWarningAndStillToBeSeen() {
     List<AnnounceReport.Address> addresses =
         Stream.of("drain", "withdrawn", "drain")
-            .map(state -> new AnnounceReport.Address("", state, "", "", List.of(), List.of(), null))
+            .map(state ->
+                new AnnounceReport.Address(
+                    "", OpenEnum.of(RouteState.class, state), "", "", List.of(), List.of(), null))
             .toList();
     var report = new AnnounceReport("bird", true, null, List.of(), addresses);
-    var site = new SiteReport("north", "drained", List.of(), List.of(), List.of());
+    var site = new SiteReport("north", SiteRole.DRAINED, List.of(), List.of(), List.of());
     assertThat(Line.ofParts(Header.announced(report, site), 80).text())
         .isEqualTo("site north DRAINED  Announced  2 DRAIN  1 WITHDRAWN");
   }
 
   private static String peer(String sync, String text, int drifted, int trouble) {
-    var way = new StatusReport.Way("in_step", "", 0, null);
+    var way = Samples.of(StatusReport.Way.class, WayState.IN_STEP, "");
     var state =
         new PeerState(
             "lb2.example.com",
             "1.0",
             null,
-            sync,
+            OpenEnum.of(SyncState.class, sync),
             text,
-            "same",
+            DriftState.SAME,
             drifted,
             List.of(),
             trouble,
             List.of(),
             List.of());
-    return Header.peer(new StatusReport.Peer("192.0.2.2", way, way, 0, 0, 0, state)).text();
+    return Header.peer(Samples.of(StatusReport.Peer.class, "192.0.2.2", way, way, 0, 0, 0, state))
+        .text();
   }
 
   @Test

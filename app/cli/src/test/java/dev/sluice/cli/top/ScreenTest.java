@@ -3,9 +3,13 @@ package dev.sluice.cli.top;
 import static dev.sluice.cli.top.Answers.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.status.ServerCondition;
+import dev.sluice.api.status.ServiceCondition;
+import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.api.status.StatusReport.Service;
+import dev.sluice.api.testing.Samples;
 import dev.sluice.cli.text.ProblemReports;
 import java.util.List;
 import java.util.Map;
@@ -98,12 +102,13 @@ class ScreenTest {
   @Test
   void namesAreShownAndCanBeSearched() {
     Real server =
-        new Real(
+        Samples.of(
+            Real.class,
             "10.1.0.21",
             80,
             1,
             1,
-            "up",
+            ServerCondition.UP,
             0,
             0,
             0,
@@ -113,20 +118,18 @@ class ScreenTest {
             List.of(),
             false,
             false,
-            "web1",
-            null,
-            null,
-            null);
+            "web1");
     List<Service> services =
         List.of(
             Answers.service("192.0.2.53", 53, "udp", "rr", "up", 0),
-            new Service(
+            Samples.of(
+                Service.class,
                 "192.0.2.20",
                 80,
                 "tcp",
                 "rr",
                 "NAT",
-                "up",
+                ServiceCondition.UP,
                 1,
                 null,
                 false,
@@ -135,7 +138,7 @@ class ScreenTest {
                 0,
                 List.of(server),
                 false,
-                "master",
+                Serving.MASTER,
                 0,
                 32,
                 0,
@@ -145,8 +148,7 @@ class ScreenTest {
                 false,
                 false,
                 null,
-                "shop",
-                null));
+                "shop"));
     var top = new Top(Answers.reading(1, services, Answers.SHOP));
     List<Order> _ = top.on(new Event.Resized(80, 24), 0);
     press(top, "/", "w", "e", "b", "1", "Enter", "Enter");

@@ -3,11 +3,16 @@ package dev.sluice.cli.why;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.Problem;
+import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.ServerTrouble;
+import dev.sluice.api.status.ServiceCondition;
+import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.StatusReport.Check;
 import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.api.status.StatusReport.Service;
 import dev.sluice.api.status.StatusReport.Symptom;
+import dev.sluice.api.status.SymptomKind;
+import dev.sluice.api.testing.Samples;
 import dev.sluice.api.why.WhyReal;
 import dev.sluice.api.why.WhyService;
 import java.time.Instant;
@@ -21,14 +26,28 @@ class FailOpenTextTest {
   private static Service service(boolean open) {
     var check = new Check("TCP_CHECK", false, "connection refused", 1, null);
     var real =
-        new Real("10.0.0.11", 80, open ? 1 : 0, 1, "down", 0, 0, 0, 0, 0, check, List.of(), false);
-    return new Service(
+        Samples.of(
+            Real.class,
+            "10.0.0.11",
+            80,
+            open ? 1 : 0,
+            1,
+            ServerCondition.DOWN,
+            0,
+            0,
+            0,
+            0,
+            0,
+            check,
+            List.of());
+    return Samples.of(
+        Service.class,
         "192.0.2.1",
         80,
         "tcp",
         "rr",
         "DR",
-        "down",
+        ServiceCondition.DOWN,
         1,
         null,
         false,
@@ -37,7 +56,7 @@ class FailOpenTextTest {
         0,
         List.of(real),
         false,
-        "master",
+        Serving.MASTER,
         0,
         32,
         0,
@@ -45,8 +64,7 @@ class FailOpenTextTest {
         null,
         null,
         false,
-        open,
-        null);
+        open);
   }
 
   private static String why(boolean open, Symptom... signs) {
@@ -68,7 +86,7 @@ class FailOpenTextTest {
   void inWhyServiceAlsoBesideASign() {
     var sign =
         new Symptom(
-            "unanswered",
+            SymptomKind.UNANSWERED,
             "192.0.2.1",
             "192.0.2.1:80/tcp",
             List.of(),

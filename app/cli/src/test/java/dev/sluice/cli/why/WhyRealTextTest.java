@@ -2,10 +2,14 @@ package dev.sluice.cli.why;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.OpenEnum;
+import dev.sluice.api.status.CheckState;
+import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.CheckChange;
 import dev.sluice.api.status.StatusReport.CheckDetail;
 import dev.sluice.api.status.StatusReport.Real;
+import dev.sluice.api.testing.Samples;
 import dev.sluice.api.why.WhyReal;
 import java.time.Instant;
 import java.util.List;
@@ -22,7 +26,7 @@ class WhyRealTextTest {
     return new CheckDetail(
         type,
         target,
-        phase,
+        OpenEnum.of(CheckState.class, phase),
         phase.equals("up"),
         evidence,
         1.25,
@@ -38,12 +42,13 @@ class WhyRealTextTest {
   @Test
   void marksTheCheckThatDecides() {
     var real =
-        new Real(
+        Samples.of(
+            Real.class,
             "10.0.0.11",
             80,
             0,
             1,
-            "down",
+            ServerCondition.DOWN,
             0,
             0,
             0,
@@ -52,11 +57,12 @@ class WhyRealTextTest {
             null,
             List.of(
                 check("TCP_CHECK", "up", "connected"),
-                check("HTTP_GET", "down", "HTTP 503, expected 200-299")),
-            false);
+                check("HTTP_GET", "down", "HTTP 503, expected 200-299")));
     var why =
         new WhyReal(
-            List.of(new WhyReal.Place("192.0.2.1", 80, "tcp", false, false, real, List.of())));
+            List.of(
+                Samples.of(
+                    WhyReal.Place.class, "192.0.2.1", 80, "tcp", false, false, real, List.of())));
     assertThat(new WhyRealText(why, NOW).text())
         .isEqualTo(
             """
@@ -73,7 +79,21 @@ class WhyRealTextTest {
   /** An operator who waits for a drained server to become idle learns which clients still come. */
   @Test
   void saysWhoStaysWithServerOfWeightZero() {
-    var real = new Real("10.0.0.11", 53, 0, 0, "unchecked", 0, 2, 9, 0, 0, null, List.of(), false);
+    var real =
+        Samples.of(
+            Real.class,
+            "10.0.0.11",
+            53,
+            0,
+            0,
+            ServerCondition.UNCHECKED,
+            0,
+            2,
+            9,
+            0,
+            0,
+            null,
+            List.of());
     assertThat(text("udp", real))
         .isEqualTo(
             """
@@ -90,12 +110,27 @@ class WhyRealTextTest {
   void saysThatAnUndrainedServerWaitsForACheck() {
     var old = new StatusReport.Check("TCP_CHECK", true, "connected", 1, null);
     var checks = List.of(check("TCP_CHECK", "up", "connected"));
-    var real = new Real("10.0.0.11", 53, 0, 1, "unchecked", 0, 2, 9, 0, 0, old, checks, false);
+    var real =
+        Samples.of(
+            Real.class,
+            "10.0.0.11",
+            53,
+            0,
+            1,
+            ServerCondition.UNCHECKED,
+            0,
+            2,
+            9,
+            0,
+            0,
+            old,
+            checks);
     assertThat(text("tcp", real)).contains("no new clients until a new check has passed");
   }
 
   private static String text(String protocol, Real real) {
-    var place = new WhyReal.Place("192.0.2.1", 53, protocol, false, false, real, List.of());
+    var place =
+        Samples.of(WhyReal.Place.class, "192.0.2.1", 53, protocol, false, false, real, List.of());
     return new WhyRealText(new WhyReal(List.of(place)), NOW).text();
   }
 
@@ -103,10 +138,26 @@ class WhyRealTextTest {
   @Test
   void aServerInDoubtIsStillUp() {
     var checks = List.of(check("TCP_CHECK", "going_down", "connection refused"));
-    var real = new Real("10.0.0.11", 80, 1, 1, "going_down", 0, 0, 0, 0, 0, null, checks, false);
+    var real =
+        Samples.of(
+            Real.class,
+            "10.0.0.11",
+            80,
+            1,
+            1,
+            ServerCondition.GOING_DOWN,
+            0,
+            0,
+            0,
+            0,
+            0,
+            null,
+            checks);
     var why =
         new WhyReal(
-            List.of(new WhyReal.Place("192.0.2.1", 80, "tcp", false, false, real, List.of())));
+            List.of(
+                Samples.of(
+                    WhyReal.Place.class, "192.0.2.1", 80, "tcp", false, false, real, List.of())));
     assertThat(new WhyRealText(why, NOW).text())
         .contains("going_down, up for 12s  connection refused");
   }
@@ -122,6 +173,9 @@ class WhyRealTextTest {
 
   private static String down(String target, String evidence) {
     var checks = List.of(check("TCP_CHECK", target, "down", evidence));
-    return text("tcp", new Real("10.0.0.11", 53, 0, 1, "down", 0, 0, 0, 0, 0, null, checks, false));
+    return text(
+        "tcp",
+        Samples.of(
+            Real.class, "10.0.0.11", 53, 0, 1, ServerCondition.DOWN, 0, 0, 0, 0, 0, null, checks));
   }
 }

@@ -3,8 +3,13 @@ package dev.sluice.cli.why;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Api;
+import dev.sluice.api.OpenEnum;
+import dev.sluice.api.status.ServerCondition;
+import dev.sluice.api.status.ServiceCondition;
+import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.api.status.StatusReport.Service;
+import dev.sluice.api.testing.Samples;
 import dev.sluice.api.why.WhyService;
 import java.util.List;
 import java.util.Map;
@@ -12,7 +17,8 @@ import org.junit.jupiter.api.Test;
 
 class WhyServiceTextTest {
   private static final Real SERVER =
-      new Real("10.0.0.11", 80, 1, 1, "up", 0, 0, 0, 0, 0, null, List.of(), false);
+      Samples.of(
+          Real.class, "10.0.0.11", 80, 1, 1, ServerCondition.UP, 0, 0, 0, 0, 0, null, List.of());
 
   private static String why(String state, String serving) {
     return why("tcp", state, serving, 0, 0);
@@ -21,13 +27,14 @@ class WhyServiceTextTest {
   private static String why(
       String protocol, String state, String serving, long persistence, int prefix) {
     var service =
-        new Service(
+        Samples.of(
+            Service.class,
             "192.0.2.1",
             80,
             protocol,
             "rr",
             "NAT",
-            state,
+            OpenEnum.of(ServiceCondition.class, state),
             1,
             null,
             false,
@@ -36,7 +43,7 @@ class WhyServiceTextTest {
             0,
             List.of(SERVER, SERVER),
             false,
-            serving,
+            OpenEnum.of(Serving.class, serving),
             persistence,
             prefix);
     return WhyServiceText.of(
@@ -82,13 +89,14 @@ class WhyServiceTextTest {
   @Test
   void nothingIsServedWithoutAPlane() {
     var service =
-        new Service(
+        Samples.of(
+            Service.class,
             "192.0.2.1",
             80,
             "tcp",
             "rr",
             "NAT",
-            "up",
+            ServiceCondition.UP,
             1,
             null,
             false,
@@ -97,9 +105,7 @@ class WhyServiceTextTest {
             0,
             List.of(SERVER),
             false,
-            "master",
-            0,
-            0);
+            Serving.MASTER);
     var why =
         new WhyService(
             List.of(new WhyService.Place(service, List.of())),
@@ -164,13 +170,14 @@ class WhyServiceTextTest {
   @Test
   void dropsForLackOfAPortAreNamed() {
     var service =
-        new Service(
+        Samples.of(
+            Service.class,
             "192.0.2.1",
             53,
             "udp",
             "rr",
             "FNAT",
-            "up",
+            ServiceCondition.UP,
             1,
             null,
             false,
@@ -179,16 +186,12 @@ class WhyServiceTextTest {
             0,
             List.of(SERVER),
             false,
-            "master",
+            Serving.MASTER,
             0,
             0,
             0,
             0,
-            Map.of("no_port", 16L),
-            null,
-            false,
-            false,
-            null);
+            Map.of("no_port", 16L));
     assertThat(WhyServiceText.of(WhyService.of(List.of(service), List.of(), null)))
         .contains("local port (no_port): 16", "ip_local_port_range");
     assertThat(why("up", "master")).doesNotContain("no_port");

@@ -4,6 +4,7 @@ import dev.sluice.api.Answer;
 import dev.sluice.api.Failure;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.RestartDrain;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.problem.Problem;
@@ -114,14 +115,14 @@ public final class HandoverOrders {
   private static boolean replacesRestartDrain(Order order, Order.Outcome outcome) {
     return switch (outcome) {
       case Order.Failed _ -> false;
-      case Order.Switched(SwitchoverAnswer answer) -> answer.result().equals("done");
+      case Order.Switched(SwitchoverAnswer answer) -> answer.result() == MoveResult.DONE;
       case Order.Drained(DirectorAnswer answer) ->
           order instanceof Order.DrainDirector && isCarriedOut(answer);
     };
   }
 
   private static boolean isCarriedOut(DirectorAnswer answer) {
-    return !answer.result().equals("refused") && !answer.result().equals("possible");
+    return answer.result().tookEffect();
   }
 
   private void forgetRestartDrain() {

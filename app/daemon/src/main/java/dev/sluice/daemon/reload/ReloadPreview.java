@@ -3,6 +3,7 @@ package dev.sluice.daemon.reload;
 import dev.sluice.api.config.Candidate;
 import dev.sluice.api.config.DiffAnswer;
 import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigFile;
 import dev.sluice.config.Diagnostic;
@@ -83,7 +84,7 @@ final class ReloadPreview {
         ConfigurationChanges.between(running.loaded().configuration(), next.configuration());
     changes.addAll(KeyFiles.of(next.configuration()).changesSince(running.keys()));
     return new ReloadAnswer(
-        "possible",
+        ReloadOutcome.POSSIBLE,
         name,
         running.generation(),
         atLeast(Diagnostic.Severity.WARNING, next),

@@ -1,6 +1,7 @@
 package dev.sluice.daemon.reload;
 
 import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.linux.Diagnosis;
 import java.util.List;
 
@@ -54,7 +55,7 @@ public sealed interface ReloadResult {
     return switch (this) {
       case NoTrial r ->
           new ReloadAnswer(
-              "no_trial",
+              ReloadOutcome.NO_TRIAL,
               "",
               r.generation,
               0,
@@ -64,7 +65,7 @@ public sealed interface ReloadResult {
               List.of());
       case NoFile r ->
           new ReloadAnswer(
-              "refused",
+              ReloadOutcome.REFUSED,
               "",
               r.generation,
               0,
@@ -74,12 +75,27 @@ public sealed interface ReloadResult {
               List.of());
       case InForce r ->
           new ReloadAnswer(
-              "in_force", r.file, r.generation, r.complaints, r.errors, r.changes, null, r.faults);
+              ReloadOutcome.IN_FORCE,
+              r.file,
+              r.generation,
+              r.complaints,
+              r.errors,
+              r.changes,
+              null,
+              r.faults);
       case Refused r ->
           new ReloadAnswer(
-              "refused", r.file, r.generation, 0, 0, List.of(), r.reason.sentence(), List.of());
+              ReloadOutcome.REFUSED,
+              r.file,
+              r.generation,
+              0,
+              0,
+              List.of(),
+              r.reason.sentence(),
+              List.of());
       case Halfway r ->
-          new ReloadAnswer("halfway", r.file, r.generation, 0, 0, List.of(), r.reason, List.of());
+          new ReloadAnswer(
+              ReloadOutcome.HALFWAY, r.file, r.generation, 0, 0, List.of(), r.reason, List.of());
     };
   }
 }

@@ -3,6 +3,7 @@ package dev.sluice.daemon.reload;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.config.Candidate;
 import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.request.Request;
 import dev.sluice.linux.FileError;
@@ -27,7 +28,7 @@ public record Restoration(DaemonApi daemon, RuntimeDir runtime, @Nullable Path f
   /** Ends a trial; without one, the file that ran before the present one comes back. */
   public ReloadAnswer run() {
     ReloadAnswer ended = ask(new Request.Rollback());
-    if (!ended.result().equals("no_trial") || file == null) {
+    if (ended.result() != ReloadOutcome.NO_TRIAL || file == null) {
       return ended;
     }
     var place = ConfigurationPlace.of(file.toString());
@@ -96,7 +97,14 @@ public record Restoration(DaemonApi daemon, RuntimeDir runtime, @Nullable Path f
 
   private ReloadAnswer refused(ReloadAnswer now, String reason) {
     return new ReloadAnswer(
-        "refused", String.valueOf(file), now.generation(), 0, 0, List.of(), reason, List.of());
+        ReloadOutcome.REFUSED,
+        String.valueOf(file),
+        now.generation(),
+        0,
+        0,
+        List.of(),
+        reason,
+        List.of());
   }
 
   private ReloadAnswer ask(Request order) {

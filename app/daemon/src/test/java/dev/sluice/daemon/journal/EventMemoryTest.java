@@ -83,7 +83,10 @@ class EventMemoryTest {
                 null,
                 "BACKUP",
                 "MASTER",
-                "no master heard"));
+                "no master heard",
+                null,
+                null,
+                null));
     assertThat(news.missed()).isZero();
     assertThat(memory.after(news.last(), AT_ONCE).events()).isEmpty();
   }

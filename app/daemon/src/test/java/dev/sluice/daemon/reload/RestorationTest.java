@@ -3,8 +3,10 @@ package dev.sluice.daemon.reload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Answer;
+import dev.sluice.api.OpenEnum;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.api.request.Request;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -55,7 +57,15 @@ class RestorationTest {
   private Answer said(String what, String result) {
     asked.add(what);
     return Answer.of(
-        new ReloadAnswer(result, file.toString(), 2, 0, 0, List.of(what), null, List.of()));
+        new ReloadAnswer(
+            OpenEnum.of(ReloadOutcome.class, result),
+            file.toString(),
+            2,
+            0,
+            0,
+            List.of(what),
+            null,
+            List.of()));
   }
 
   private ReloadAnswer run() {

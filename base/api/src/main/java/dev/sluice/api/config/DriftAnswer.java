@@ -23,7 +23,7 @@ public record DriftAnswer(List<Peer> peers) {
   public record Peer(
       String address,
       @Nullable String name,
-      String result,
+      DriftState result,
       @Nullable String reason,
       List<Difference> differences,
       boolean more) {}

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ReloadAnswer(
-    String result,
+    ReloadOutcome result,
     String configFile,
     long generation,
     int complaints,
@@ -53,6 +53,6 @@ public record ReloadAnswer(
 
   /** Whether the file is in force. */
   public boolean inForce() {
-    return result.equals("in_force");
+    return result == ReloadOutcome.IN_FORCE;
   }
 }

@@ -36,21 +36,6 @@ public record Event(
     @Nullable String realName,
     @Nullable String code) {
 
-  /** Without names. */
-  public Event(
-      long id,
-      String at,
-      String type,
-      String level,
-      String text,
-      @Nullable String subject,
-      @Nullable String service,
-      @Nullable String before,
-      @Nullable String after,
-      @Nullable String cause) {
-    this(id, at, type, level, text, subject, service, before, after, cause, null, null, null);
-  }
-
   /** The type of an event that comes with every change of a server, and is for programs only. */
   public static final String PLANE_CHANGED = "plane_changed";
 }

@@ -1,5 +1,6 @@
 package dev.sluice.api.maintenance;
 
+import dev.sluice.api.status.RouteState;
 import io.avaje.jsonb.Json;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record DirectorAnswer(
-    String result,
+    MoveResult result,
     List<SwitchoverAnswer> moves,
     @Nullable String reason,
     @Nullable String connections,
@@ -38,7 +39,7 @@ public record DirectorAnswer(
   /** This answer to {@code drain site}, after a wait for the clients of that site. */
   public DirectorAnswer after(String site, ServerWaitAnswer clients) {
     var reasons = new ArrayList<String>();
-    if (reason != null && result.equals("done")) {
+    if (reason != null && result == MoveResult.DONE) {
       reasons.add(reason);
     }
     reasons.addAll(clients.waitingFor());
@@ -47,7 +48,7 @@ public record DirectorAnswer(
       reasons.add("the drain stays active until 'sluice undrain site " + site + "'");
     }
     return new DirectorAnswer(
-        clients.done() ? "done" : "nobody",
+        clients.done() ? MoveResult.DONE : MoveResult.NOBODY,
         moves,
         reasons.isEmpty() ? null : String.join("; ", reasons),
         connections,
@@ -57,7 +58,7 @@ public record DirectorAnswer(
 
   /** Without a note. */
   public DirectorAnswer(
-      String result,
+      MoveResult result,
       List<SwitchoverAnswer> moves,
       @Nullable String reason,
       @Nullable String connections,
@@ -65,13 +66,9 @@ public record DirectorAnswer(
     this(result, moves, reason, connections, announced, null);
   }
 
-  /** Of VRRP instances alone. */
-  public DirectorAnswer(
-      String result,
-      List<SwitchoverAnswer> moves,
-      @Nullable String reason,
-      @Nullable String connections) {
-    this(result, moves, reason, connections, List.of());
+  /** An answer about the order as a whole. */
+  public static DirectorAnswer of(MoveResult result, @Nullable String reason) {
+    return new DirectorAnswer(result, List.of(), reason, null, List.of(), null);
   }
 
   /**
@@ -84,5 +81,5 @@ public record DirectorAnswer(
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Announced(
-      String address, String state, List<String> others, @Nullable String obstacle) {}
+      String address, RouteState state, List<String> others, @Nullable String obstacle) {}
 }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record SwitchoverAnswer(
-    String result,
+    MoveResult result,
     List<String> instances,
     @Nullable String master,
     @Nullable Double tookMs,
@@ -28,7 +28,7 @@ public record SwitchoverAnswer(
 
   /** Where no connection breaks. */
   public SwitchoverAnswer(
-      String result,
+      MoveResult result,
       List<String> instances,
       @Nullable String master,
       @Nullable Double tookMs,

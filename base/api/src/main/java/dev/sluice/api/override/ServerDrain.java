@@ -11,4 +11,4 @@ import io.avaje.jsonb.Json;
  * @param connections that are left, in the whole cluster
  */
 @Json(naming = Json.Naming.LowerUnderscore)
-public record ServerDrain(String state, String since, long connections) {}
+public record ServerDrain(DrainState state, String since, long connections) {}

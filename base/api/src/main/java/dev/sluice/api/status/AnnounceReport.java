@@ -41,7 +41,7 @@ public record AnnounceReport(
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Address(
       String address,
-      String state,
+      RouteState state,
       String since,
       String reason,
       List<String> exportedTo,

@@ -23,7 +23,7 @@ public record FloatingReport(
     String address,
     String provider,
     String instance,
-    String state,
+    FloatingState state,
     @Nullable String holder,
     @Nullable String self,
     @Nullable String since,

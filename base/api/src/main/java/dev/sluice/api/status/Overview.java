@@ -82,7 +82,7 @@ public record Overview(
   public record Instance(
       @Nullable String name,
       int vrid,
-      String state,
+      InstanceState state,
       int priority,
       List<String> addresses,
       @Nullable String since,
@@ -113,9 +113,9 @@ public record Overview(
       String protocol,
       String scheduler,
       String mode,
-      String state,
+      ServiceCondition state,
       boolean unchecked,
-      String serving,
+      Serving serving,
       int serversUp,
       int servers,
       int draining,
@@ -125,48 +125,5 @@ public record Overview(
       long inBytes,
       @Nullable String since,
       long dropped,
-      @Nullable String serviceName) {
-
-    /** Without a name. */
-    public Service(
-        String name,
-        String vip,
-        int port,
-        String protocol,
-        String scheduler,
-        String mode,
-        String state,
-        boolean unchecked,
-        String serving,
-        int serversUp,
-        int servers,
-        int draining,
-        long active,
-        long connections,
-        long inPackets,
-        long inBytes,
-        @Nullable String since,
-        long dropped) {
-      this(
-          name,
-          vip,
-          port,
-          protocol,
-          scheduler,
-          mode,
-          state,
-          unchecked,
-          serving,
-          serversUp,
-          servers,
-          draining,
-          active,
-          connections,
-          inPackets,
-          inBytes,
-          since,
-          dropped,
-          null);
-    }
-  }
+      @Nullable String serviceName) {}
 }

@@ -1,5 +1,6 @@
 package dev.sluice.api.status;
 
+import dev.sluice.api.config.DriftState;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemGroup;
 import dev.sluice.api.problem.Problems;
@@ -30,9 +31,9 @@ public record PeerState(
     @Nullable String name,
     @Nullable String version,
     @Nullable String site,
-    String sync,
+    SyncState sync,
     String text,
-    String services,
+    DriftState services,
     int drifted,
     List<String> trouble,
     @Nullable Integer troubleCount,

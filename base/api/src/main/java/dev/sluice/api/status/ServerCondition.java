@@ -1,7 +1,9 @@
 package dev.sluice.api.status;
 
+import dev.sluice.api.OpenEnum;
+
 /** The state of a real server in the status. */
-public enum ServerCondition {
+public enum ServerCondition implements OpenEnum {
   UP,
   GOING_DOWN,
   DOWN,
@@ -9,15 +11,10 @@ public enum ServerCondition {
   UNCHECKED,
   DRAINING,
   MAINTENANCE,
-  /** A state of a later version. */
-  UNKNOWN;
+  UNRECOGNIZED;
 
-  static ServerCondition of(String word) {
-    for (ServerCondition condition : values()) {
-      if (condition.name().equalsIgnoreCase(word)) {
-        return condition;
-      }
-    }
-    return UNKNOWN;
+  /** Whether an operator has taken it out. */
+  public boolean isTakenOut() {
+    return this == DRAINING || this == MAINTENANCE;
   }
 }

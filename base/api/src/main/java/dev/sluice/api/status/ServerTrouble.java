@@ -32,10 +32,10 @@ public final class ServerTrouble {
   /** What is wrong with a service; empty: nothing. */
   public static String summary(StatusReport.Service s) {
     String state =
-        switch (s.condition()) {
+        switch (s.state()) {
           case DOWN -> " is down";
           case BELOW_QUORUM -> " is below its quorum of " + s.quorum();
-          case UP, DEGRADED, NEVER_REACHED, UNKNOWN -> "";
+          case UP, DEGRADED, NEVER_REACHED, UNRECOGNIZED -> "";
         };
     String servers = servers(s);
     return state.isEmpty() && servers.isEmpty()
@@ -47,30 +47,26 @@ public final class ServerTrouble {
     if (failsOpen(s)) {
       return ProblemCode.SERVICE_FAILS_OPEN;
     }
-    return switch (s.condition()) {
+    return switch (s.state()) {
       case DOWN -> ProblemCode.SERVICE_DOWN;
       case BELOW_QUORUM -> ProblemCode.SERVICE_BELOW_QUORUM;
-      case UP, DEGRADED, NEVER_REACHED, UNKNOWN -> ProblemCode.SERVERS_DOWN;
+      case UP, DEGRADED, NEVER_REACHED, UNRECOGNIZED -> ProblemCode.SERVERS_DOWN;
     };
   }
 
   /** If the servers are really dead, TCP's handshakes show it. Nothing does for other protocols. */
   private static boolean failsOpen(StatusReport.Service s) {
-    return s.failOpenActive() && (!lacksQuorum(s) || s.protocol().equals("tcp"));
+    return s.failOpenActive() && (!s.state().lacksQuorum() || s.protocol().equals("tcp"));
   }
 
   /** Whether a server gets no new clients until a check has passed. */
   public static boolean awaitsFirstCheck(StatusReport.Real r) {
-    return r.condition() == ServerCondition.UNCHECKED
+    return r.state() == ServerCondition.UNCHECKED
         && r.weight() == 0
         && r.configuredWeight() > 0
         && r.check() != null
         && !r.reserve()
         && !isDrained(r);
-  }
-
-  private static boolean lacksQuorum(StatusReport.Service s) {
-    return s.condition() == ServiceCondition.DOWN || s.condition() == ServiceCondition.BELOW_QUORUM;
   }
 
   /**
@@ -80,7 +76,7 @@ public final class ServerTrouble {
     boolean served =
         !s.sorryServerActive()
             && s.reals().stream().anyMatch(r -> r.carriesTraffic() && r.weight() > 0);
-    return lacksQuorum(s) && !served && !failsOpen(s) && !s.isLeftToPeers();
+    return s.state().lacksQuorum() && !served && !failsOpen(s) && !s.isLeftToPeers();
   }
 
   private static String remedy(String id, StatusReport.Service s) {
@@ -90,13 +86,13 @@ public final class ServerTrouble {
       }
     }
     String typed = id.contains(" ") ? '"' + id + '"' : id;
-    if (lacksQuorum(s) && s.reals().stream().anyMatch(ServerTrouble::isDrained)) {
+    if (s.state().lacksQuorum() && s.reals().stream().anyMatch(ServerTrouble::isDrained)) {
       return "sluice undrain service " + typed;
     }
-    if (lacksQuorum(s) && s.reals().stream().anyMatch(ServerTrouble::awaitsFirstCheck)) {
+    if (s.state().lacksQuorum() && s.reals().stream().anyMatch(ServerTrouble::awaitsFirstCheck)) {
       return "wait for the checks; a shorter warmup starts them sooner";
     }
-    return s.reals().stream().anyMatch(r -> r.condition() == ServerCondition.DOWN)
+    return s.reals().stream().anyMatch(r -> r.state() == ServerCondition.DOWN)
         ? "start or repair the servers; 'sluice why service " + typed + "' shows their checks"
         : "add servers, or raise their weights; see 'sluice why service " + typed + "'";
   }
@@ -106,7 +102,7 @@ public final class ServerTrouble {
     Map<String, List<String>> down = new LinkedHashMap<>();
 
     for (StatusReport.Real r : s.reals()) {
-      if (r.condition() == ServerCondition.DOWN) {
+      if (r.state() == ServerCondition.DOWN) {
         String why = r.check() == null ? "" : r.check().evidence();
         down.computeIfAbsent(why, _ -> new ArrayList<>())
             .add(r.name() == null ? r.address() : r.name() + " at " + r.address());
@@ -118,11 +114,11 @@ public final class ServerTrouble {
     } else if (s.reals().isEmpty()) {
       parts.add("it has no server");
     }
-    if (lacksQuorum(s) && s.reals().stream().anyMatch(ServerTrouble::awaitsFirstCheck)) {
+    if (s.state().lacksQuorum() && s.reals().stream().anyMatch(ServerTrouble::awaitsFirstCheck)) {
       parts.add("servers wait for their first check");
     }
     long drained = s.reals().stream().filter(ServerTrouble::isDrained).count();
-    if (drained > 0 && lacksQuorum(s)) {
+    if (drained > 0 && s.state().lacksQuorum()) {
       parts.add("an operator drains " + drained + " of " + s.reals().size());
     }
     fallback(s).ifPresent(parts::add);
@@ -138,9 +134,7 @@ public final class ServerTrouble {
   }
 
   private static boolean isDrained(StatusReport.Real real) {
-    return real.drain() != null
-        || real.condition() == ServerCondition.DRAINING
-        || real.condition() == ServerCondition.MAINTENANCE;
+    return real.drain() != null || real.state().isTakenOut();
   }
 
   /** {@code 2 of 3 servers are down (10.0.0.11, 10.0.0.12: connection refused)}. */

@@ -1,21 +1,19 @@
 package dev.sluice.api.status;
 
+import dev.sluice.api.OpenEnum;
+
 /** The state of a service in the status. */
-public enum ServiceCondition {
+public enum ServiceCondition implements OpenEnum {
   UP,
   DEGRADED,
   BELOW_QUORUM,
   DOWN,
+  /** It is found by a firewall mark that nothing sets here. */
   NEVER_REACHED,
-  /** A state of a later version. */
-  UNKNOWN;
+  UNRECOGNIZED;
 
-  static ServiceCondition of(String word) {
-    for (ServiceCondition condition : values()) {
-      if (condition.name().equalsIgnoreCase(word)) {
-        return condition;
-      }
-    }
-    return UNKNOWN;
+  /** Whether too few of its servers are alive. */
+  public boolean lacksQuorum() {
+    return this == DOWN || this == BELOW_QUORUM;
   }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record SiteReport(
-    String name, String state, List<Address> addresses, List<Other> others, List<Line> sites) {
+    String name, SiteRole state, List<Address> addresses, List<Other> others, List<Line> sites) {
   public SiteReport {
     addresses = List.copyOf(addresses);
     others = List.copyOf(others);
@@ -23,13 +23,13 @@ public record SiteReport(
     sites = sites == null ? ofOlderVersion(name, state, others) : List.copyOf(sites);
   }
 
-  private static List<Line> ofOlderVersion(String name, String state, List<Other> others) {
+  private static List<Line> ofOlderVersion(String name, SiteRole state, List<Other> others) {
     return Stream.concat(
-            Stream.of(new Other(name, state.equals("drained"), List.of())), others.stream())
+            Stream.of(new Other(name, state == SiteRole.DRAINED, List.of())), others.stream())
         .map(site ->
             new Line(
                 site.name(),
-                site.drained() ? "drained" : "unknown",
+                site.drained() ? SiteCondition.DRAINED : SiteCondition.UNKNOWN,
                 null,
                 null,
                 null,
@@ -53,7 +53,7 @@ public record SiteReport(
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Line(
       String name,
-      String state,
+      SiteCondition state,
       @Nullable Boolean healthy,
       @Nullable Integer serversUp,
       @Nullable Integer servers,

@@ -50,7 +50,7 @@ public record StatusReport(
     long generation,
     @Nullable String configFile,
     String startedAt,
-    List<Vrrp> vrrp,
+    List<VrrpReport> vrrp,
     List<SyncGroup> syncGroups,
     List<Script> scripts,
     List<Service> services,
@@ -96,97 +96,20 @@ public record StatusReport(
         .toList();
   }
 
-  /** The same with these problems, and with the sentences that are derived from them. */
-  public StatusReport with(List<Problem> all) {
-    return new StatusReport(
-        version,
-        pid,
-        generation,
-        configFile,
-        startedAt,
-        vrrp,
-        syncGroups,
-        scripts,
-        services,
-        plane,
-        bfd,
-        sentences(all, false),
-        vrrpLoop,
-        signs,
-        bfdUnmatched,
-        peers,
-        refusal,
-        fileFaults,
-        overrides,
-        announce,
-        sources,
-        site,
-        editedFiles,
-        floatingAddresses,
-        kubernetes,
-        sentences(all, true),
-        all,
-        revision);
+  /** The field {@code warnings} of a report with these problems. */
+  public static List<String> warningsOf(List<Problem> all) {
+    return sentences(all, false);
+  }
+
+  /** Its field {@code flapping}. */
+  public static List<String> flappingOf(List<Problem> all) {
+    return sentences(all, true);
   }
 
   private static List<String> sentences(List<Problem> all, boolean flapping) {
     return new PagedList<>(
         all,
         p -> p.is(ProblemCode.INSTANCE_FLAPPING) == flapping ? List.of(p.sentence()) : List.of());
-  }
-
-  /**
-   * Everything is as the configuration file says. Not a constructor: the JSON generator chooses
-   * among those by the number of their parameters.
-   */
-  public static StatusReport asConfigured(
-      String version,
-      long pid,
-      long generation,
-      @Nullable String configFile,
-      String startedAt,
-      List<Vrrp> vrrp,
-      List<SyncGroup> syncGroups,
-      List<Script> scripts,
-      List<Service> services,
-      Plane plane,
-      List<Bfd> bfd,
-      List<String> warnings,
-      VrrpLoop vrrpLoop,
-      List<Symptom> signs,
-      Map<String, Long> bfdUnmatched,
-      List<Peer> peers,
-      @Nullable String refusal,
-      List<String> fileFaults) {
-    return new StatusReport(
-        version,
-        pid,
-        generation,
-        configFile,
-        startedAt,
-        vrrp,
-        syncGroups,
-        scripts,
-        services,
-        plane,
-        bfd,
-        warnings,
-        vrrpLoop,
-        signs,
-        bfdUnmatched,
-        peers,
-        refusal,
-        fileFaults,
-        List.of(),
-        null,
-        List.of(),
-        null,
-        List.of(),
-        List.of(),
-        null,
-        List.of(),
-        ofOlderVersion(warnings, List.of()),
-        0);
   }
 
   /**
@@ -207,12 +130,7 @@ public record StatusReport(
       long unknown,
       long homeless,
       long clashed,
-      @Nullable PeerState state) {
-    /** As an older daemon reports it. */
-    public Peer(String address, Way taking, Way giving, long unknown, long homeless, long clashed) {
-      this(address, taking, giving, unknown, homeless, clashed, null);
-    }
-  }
+      @Nullable PeerState state) {}
 
   /**
    * One direction.
@@ -227,12 +145,11 @@ public record StatusReport(
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Way(
-      String state, String reason, long connections, @Nullable Double behindMs, long withoutRoom) {
-    /** One whose receiver has had room for all. */
-    public Way(String state, String reason, long connections, @Nullable Double behindMs) {
-      this(state, reason, connections, behindMs, 0);
-    }
-  }
+      WayState state,
+      String reason,
+      long connections,
+      @Nullable Double behindMs,
+      long withoutRoom) {}
 
   /**
    * A sign that clients are not served.
@@ -253,7 +170,7 @@ public record StatusReport(
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Symptom(
-      String kind,
+      SymptomKind kind,
       @Nullable String vip,
       @Nullable String service,
       List<String> reals,
@@ -293,122 +210,9 @@ public record StatusReport(
       long lateWorstMicros,
       Map<String, Long> unmatched) {}
 
-  /**
-   * A VRRP instance.
-   *
-   * @param state {@code INIT}, {@code BACKUP}, {@code MASTER}, {@code FAULT}
-   * @param priorityTerms how the effective priority comes about: "base 100", "-20 script chk"
-   * @param master address of the current master; null: unknown
-   * @param since ISO-8601, UTC: in this state since
-   * @param cause why it is in this state
-   * @param faults reasons of FAULT, in words
-   * @param source the address it speaks from; null: none
-   * @param masterPriority of the master heard; 0: none heard, or it said that it leaves
-   * @param preempt whether it takes over from a lower master that lives
-   * @param group its sync group; null: none
-   * @param timerMs until the next deadline: advert (MASTER), Master_Down (BACKUP); null: none
-   * @param preemptDelayMs what is left of preempt_delay; null: none runs
-   * @param waitsForGroup its timer expired and the sync group is not ready
-   * @param trackers what it tracks
-   * @param history its last changes of state, the newest first
-   * @param decisions the chain that led to its state, the oldest first
-   * @param lease of its addresses
-   * @param standsBackSince ISO-8601, UTC: {@code sluice switchover} had it leave the mastership,
-   *     and it does not take a living master's place; null: it does what its configuration says
-   */
-  @Json(naming = Json.Naming.LowerUnderscore)
-  public record Vrrp(
-      String name,
-      String state,
-      int vrid,
-      int version,
-      @Nullable String interfaceName,
-      int priority,
-      int effectivePriority,
-      List<String> priorityTerms,
-      List<String> vips,
-      @Nullable String master,
-      String since,
-      String cause,
-      List<String> faults,
-      Map<String, Long> counters,
-      @Nullable String source,
-      int masterPriority,
-      boolean preempt,
-      @Nullable String group,
-      @Nullable Long timerMs,
-      @Nullable Long preemptDelayMs,
-      boolean waitsForGroup,
-      List<Tracker> trackers,
-      List<Transition> history,
-      List<Decision> decisions,
-      Lease lease,
-      @Nullable String standsBackSince) {}
-
-  /**
-   * A decision of the state machine, also one that changed nothing.
-   *
-   * @param at ISO-8601, UTC
-   * @param state the one decided for
-   * @param text why, as a sentence part
-   * @param priority our effective priority then
-   * @param terms its sum in words
-   * @param other the router that had a say; null: none
-   * @param otherPriority its priority; 0 also when it left
-   */
-  @Json(naming = Json.Naming.LowerUnderscore)
-  public record Decision(
-      String at,
-      String state,
-      String text,
-      int priority,
-      String terms,
-      @Nullable String other,
-      int otherPriority) {}
-
-  /**
-   * {@code vip_lease}.
-   *
-   * @param seconds that the kernel keeps an address that we no longer renew; 0: for ever
-   * @param runs whether it does now: not before another router of the group was heard
-   */
-  @Json(naming = Json.Naming.LowerUnderscore)
-  public record Lease(int seconds, boolean runs) {}
-
-  /**
-   * An object that an instance tracks.
-   *
-   * @param kind {@code script}, {@code interface}, {@code file}, {@code process}, {@code program},
-   *     {@code bfd}
-   * @param weight 0: when it is bad, the instance is in FAULT
-   * @param standing {@code up}, {@code down}, {@code pending}, {@code unknown}, or a file's number
-   * @param term what it adds to the priority now
-   * @param fused a BFD session whose time-out ends the wait for the master; without weight it is no
-   *     fault
-   */
-  @Json(naming = Json.Naming.LowerUnderscore)
-  public record Tracker(
-      String kind,
-      String name,
-      int weight,
-      String standing,
-      String evidence,
-      int term,
-      boolean fused) {}
-
-  /**
-   * A change of state.
-   *
-   * @param at ISO-8601, UTC
-   * @param terms the priority's sum, then
-   */
-  @Json(naming = Json.Naming.LowerUnderscore)
-  public record Transition(
-      String at, String from, String to, String cause, int priority, String terms) {}
-
   /** A sync group. */
   @Json(naming = Json.Naming.LowerUnderscore)
-  public record SyncGroup(String name, String state, List<String> members) {}
+  public record SyncGroup(String name, InstanceState state, List<String> members) {}
 
   /**
    * A {@code vrrp_script}, or a notify script that has been running for a while.
@@ -417,7 +221,7 @@ public record StatusReport(
    * @param flaps how often it was good and no longer is
    */
   @Json(naming = Json.Naming.LowerUnderscore)
-  public record Script(String name, String result, String evidence, long flaps) {}
+  public record Script(String name, ScriptResult result, String evidence, long flaps) {}
 
   /**
    * A virtual service.
@@ -454,7 +258,7 @@ public record StatusReport(
       String protocol,
       String scheduler,
       String mode,
-      String state,
+      ServiceCondition state,
       int quorum,
       @Nullable String sorryServer,
       boolean sorryServerActive,
@@ -463,7 +267,7 @@ public record StatusReport(
       long inBytes,
       List<Real> reals,
       boolean byHand,
-      @Nullable String serving,
+      @Nullable Serving serving,
       long persistence,
       int clientPrefix,
       long outPackets,
@@ -476,130 +280,21 @@ public record StatusReport(
       @Nullable String name,
       @Nullable String healthHold) {
 
-    /** Without a name. */
-    public Service(
-        String vip,
-        int port,
-        String protocol,
-        String scheduler,
-        String mode,
-        String state,
-        int quorum,
-        @Nullable String sorryServer,
-        boolean sorryServerActive,
-        long connections,
-        long inPackets,
-        long inBytes,
-        List<Real> reals,
-        boolean byHand,
-        @Nullable String serving,
-        long persistence,
-        int clientPrefix,
-        long outPackets,
-        long outBytes,
-        @Nullable Map<String, Long> drops,
-        @Nullable List<String> localAddresses,
-        boolean synProxy,
-        boolean failOpenActive,
-        @Nullable String notForwarded) {
-      this(
-          vip,
-          port,
-          protocol,
-          scheduler,
-          mode,
-          state,
-          quorum,
-          sorryServer,
-          sorryServerActive,
-          connections,
-          inPackets,
-          inBytes,
-          reals,
-          byHand,
-          serving,
-          persistence,
-          clientPrefix,
-          outPackets,
-          outBytes,
-          drops,
-          localAddresses,
-          synProxy,
-          failOpenActive,
-          notForwarded,
-          null,
-          null);
-    }
-
     /** {@code web (192.0.2.10:80/tcp)}, or the address alone. */
     public String label() {
       return ObjectNames.label(name, Addresses.endpoint(vip, port) + "/" + protocol);
     }
 
-    /** Its {@code state} as a value. */
-    public ServiceCondition condition() {
-      return ServiceCondition.of(state);
-    }
-
     /** Whether this director is not MASTER of its address, or has withdrawn the route to it. */
     public boolean isLeftToPeers() {
-      return "standby".equals(serving)
-          || "elsewhere".equals(serving)
-          || "withdrawn".equals(serving);
+      return serving == Serving.STANDBY
+          || serving == Serving.ELSEWHERE
+          || serving == Serving.WITHDRAWN;
     }
 
     /** Whether its clients go to another director, or to none. */
     public boolean clientsStayAway() {
-      return switch (serving) {
-        case "standby", "elsewhere", "absent", "unrouted", "withdrawn" -> true;
-        case null, default -> false;
-      };
-    }
-
-    /** No answer of a server passes here, and nothing was dropped. */
-    public Service(
-        String vip,
-        int port,
-        String protocol,
-        String scheduler,
-        String mode,
-        String state,
-        int quorum,
-        @Nullable String sorryServer,
-        boolean sorryServerActive,
-        long connections,
-        long inPackets,
-        long inBytes,
-        List<Real> reals,
-        boolean byHand,
-        @Nullable String serving,
-        long persistence,
-        int clientPrefix) {
-      this(
-          vip,
-          port,
-          protocol,
-          scheduler,
-          mode,
-          state,
-          quorum,
-          sorryServer,
-          sorryServerActive,
-          connections,
-          inPackets,
-          inBytes,
-          reals,
-          byHand,
-          serving,
-          persistence,
-          clientPrefix,
-          0,
-          0,
-          null,
-          null,
-          false,
-          false,
-          null);
+      return isLeftToPeers() || serving == Serving.ABSENT || serving == Serving.UNROUTED;
     }
   }
 
@@ -623,7 +318,7 @@ public record StatusReport(
       int port,
       int weight,
       int configuredWeight,
-      String state,
+      ServerCondition state,
       int active,
       int inactive,
       long connections,
@@ -646,11 +341,6 @@ public record StatusReport(
       return silent ? SILENT : paused;
     }
 
-    /** Its {@code state} as a value. */
-    public ServerCondition condition() {
-      return ServerCondition.of(state);
-    }
-
     /** Whether a pause is all that keeps new clients from it. */
     public boolean showsPause() {
       return paused != null && drain == null && carriesTraffic();
@@ -659,46 +349,9 @@ public record StatusReport(
     /** Its state for people: that of an operator's drain, and whether it is down besides. */
     public String shownState() {
       if (drain == null) {
-        return showsPause() ? "paused" : state;
+        return showsPause() ? "paused" : state.word();
       }
-      return state.equals("down") ? "down, " + drain.state() : drain.state();
-    }
-
-    /** Without a name. */
-    public Real(
-        String address,
-        int port,
-        int weight,
-        int configuredWeight,
-        String state,
-        int active,
-        int inactive,
-        long connections,
-        long inPackets,
-        long inBytes,
-        @Nullable Check check,
-        List<CheckDetail> checks,
-        boolean silent,
-        boolean reserve) {
-      this(
-          address,
-          port,
-          weight,
-          configuredWeight,
-          state,
-          active,
-          inactive,
-          connections,
-          inPackets,
-          inBytes,
-          check,
-          checks,
-          silent,
-          reserve,
-          null,
-          null,
-          null,
-          null);
+      return state == ServerCondition.DOWN ? "down, " + drain.state().word() : drain.state().word();
     }
 
     /** Whether a typed name or address, with or without its port, means this server. */
@@ -714,42 +367,10 @@ public record StatusReport(
       return ObjectNames.label(name, Addresses.endpoint(address, port));
     }
 
-    /** One that is not in reserve. */
-    public Real(
-        String address,
-        int port,
-        int weight,
-        int configuredWeight,
-        String state,
-        int active,
-        int inactive,
-        long connections,
-        long inPackets,
-        long inBytes,
-        @Nullable Check check,
-        List<CheckDetail> checks,
-        boolean silent) {
-      this(
-          address,
-          port,
-          weight,
-          configuredWeight,
-          state,
-          active,
-          inactive,
-          connections,
-          inPackets,
-          inBytes,
-          check,
-          checks,
-          silent,
-          false);
-    }
-
     /** Whether new clients come to it, as far as its state decides that. */
     public boolean carriesTraffic() {
       return switch (state) {
-        case "up", "unchecked", "going_down" -> true;
+        case UP, UNCHECKED, GOING_DOWN -> true;
         default -> false;
       };
     }
@@ -789,7 +410,7 @@ public record StatusReport(
   public record CheckDetail(
       String type,
       String target,
-      String phase,
+      CheckState phase,
       boolean passed,
       String evidence,
       double durationMs,
@@ -819,7 +440,7 @@ public record StatusReport(
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Plane(
-      String kind,
+      PlaneType kind,
       String mode,
       boolean adopted,
       List<Interface> interfaces,
@@ -829,20 +450,7 @@ public record StatusReport(
       boolean failed,
       @Nullable List<LocalPorts> localPorts,
       @Nullable String reason,
-      @Nullable Long untold) {
-    /** Without full NAT, and without a reason. */
-    public Plane(
-        String kind,
-        String mode,
-        boolean adopted,
-        List<Interface> interfaces,
-        Map<String, Long> verdicts,
-        @Nullable String note,
-        @Nullable ConnectionTable table,
-        boolean failed) {
-      this(kind, mode, adopted, interfaces, verdicts, note, table, failed, null, null, null);
-    }
-  }
+      @Nullable Long untold) {}
 
   /**
    * The ports at which a server with {@code lb_kind FNAT} sees its clients.
@@ -913,7 +521,7 @@ public record StatusReport(
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Bfd(
       String name,
-      String state,
+      SessionState state,
       String neighbour,
       String since,
       String reason,

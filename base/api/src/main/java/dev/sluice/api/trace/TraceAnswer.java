@@ -40,20 +40,5 @@ public record TraceAnswer(int last, List<Packet> packets) {
       @Nullable String server,
       @Nullable String at,
       @Nullable String serviceName,
-      @Nullable String serverName) {
-
-    /** Without names. */
-    public Packet(
-        String source,
-        String destination,
-        String protocol,
-        int bytes,
-        String device,
-        String verdict,
-        @Nullable String service,
-        @Nullable String server,
-        @Nullable String at) {
-      this(source, destination, protocol, bytes, device, verdict, service, server, at, null, null);
-    }
-  }
+      @Nullable String serverName) {}
 }

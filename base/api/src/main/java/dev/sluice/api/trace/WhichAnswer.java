@@ -35,30 +35,4 @@ public record WhichAnswer(
     @Nullable Long expiresSeconds,
     String explanation,
     @Nullable String serviceName,
-    @Nullable String serverName) {
-
-  /** Without names. */
-  public WhichAnswer(
-      boolean served,
-      String client,
-      String destination,
-      @Nullable String service,
-      @Nullable String server,
-      @Nullable String method,
-      String reason,
-      @Nullable Long expiresSeconds,
-      String explanation) {
-    this(
-        served,
-        client,
-        destination,
-        service,
-        server,
-        method,
-        reason,
-        expiresSeconds,
-        explanation,
-        null,
-        null);
-  }
-}
+    @Nullable String serverName) {}

@@ -2,12 +2,15 @@ package dev.sluice.api.why;
 
 import dev.sluice.api.event.Event;
 import dev.sluice.api.status.FloatingReport;
+import dev.sluice.api.status.FloatingState;
+import dev.sluice.api.status.InstanceState;
 import dev.sluice.api.status.StatusReport;
-import dev.sluice.api.status.StatusReport.Decision;
 import dev.sluice.api.status.StatusReport.Symptom;
 import dev.sluice.api.status.StatusReport.SyncGroup;
-import dev.sluice.api.status.StatusReport.Tracker;
-import dev.sluice.api.status.StatusReport.Vrrp;
+import dev.sluice.api.status.TrackerKind;
+import dev.sluice.api.status.VrrpReport;
+import dev.sluice.api.status.VrrpReport.Decision;
+import dev.sluice.api.status.VrrpReport.Tracker;
 import io.avaje.jsonb.Json;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,26 +34,26 @@ import org.jspecify.annotations.Nullable;
 @Json(naming = Json.Naming.LowerUnderscore)
 public record Why(
     String instance,
-    String state,
+    InstanceState state,
     String since,
     @Nullable String master,
     String verdict,
     List<Term> chain,
     List<Decision> decisions,
-    List<StatusReport.Transition> history,
+    List<VrrpReport.Transition> history,
     List<Symptom> signs,
     @Nullable List<Event> earlier)
     implements WhyAnswer {
   /** Without earlier events. */
   public Why(
       String instance,
-      String state,
+      InstanceState state,
       String since,
       @Nullable String master,
       String verdict,
       List<Term> chain,
       List<Decision> decisions,
-      List<StatusReport.Transition> history,
+      List<VrrpReport.Transition> history,
       List<Symptom> signs) {
     this(instance, state, since, master, verdict, chain, decisions, history, signs, null);
   }
@@ -78,7 +81,7 @@ public record Why(
   }
 
   /** The explanation of an instance of a report. */
-  public static Why of(StatusReport report, Vrrp i) {
+  public static Why of(StatusReport report, VrrpReport i) {
     return of(i, report.vrrp(), report.syncGroups(), report.signs());
   }
 
@@ -88,7 +91,8 @@ public record Why(
    * @param all instances
    * @param signs that clients are not served, of whatever address
    */
-  public static Why of(Vrrp i, List<Vrrp> all, List<SyncGroup> groups, List<Symptom> signs) {
+  public static Why of(
+      VrrpReport i, List<VrrpReport> all, List<SyncGroup> groups, List<Symptom> signs) {
     var chain = new Chain(i, all, groups);
     return new Why(
         i.name(),
@@ -118,7 +122,7 @@ public record Why(
                     : "%s since %s, as %s said at %s"
                         .formatted(held, one.since(), one.provider(), one.checkedAt())));
         one.troubles().forEach(text -> terms.add(new Term("floating_address", false, text)));
-        if (one.state().equals("moving")) {
+        if (one.state() == FloatingState.MOVING) {
           answer.append("; but the provider has not confirmed the move of ").append(one.address());
         }
       }
@@ -129,12 +133,12 @@ public record Why(
 
   /** Puts the terms together; the first that decides is the verdict. */
   private static final class Chain {
-    private final Vrrp i;
-    private final List<Vrrp> all;
+    private final VrrpReport i;
+    private final List<VrrpReport> all;
     private final List<SyncGroup> groups;
     private final List<Term> terms = new ArrayList<>();
 
-    Chain(Vrrp i, List<Vrrp> all, List<SyncGroup> groups) {
+    Chain(VrrpReport i, List<VrrpReport> all, List<SyncGroup> groups) {
       this.i = i;
       this.all = all;
       this.groups = groups;
@@ -143,8 +147,8 @@ public record Why(
       switchover();
       priority();
       switch (i.state()) {
-        case "MASTER" -> election();
-        case "BACKUP" -> {
+        case MASTER -> election();
+        case BACKUP -> {
           election();
           preempt();
         }
@@ -174,10 +178,10 @@ public record Why(
     }
 
     private void faults() {
-      boolean start = i.state().equals("INIT");
+      boolean start = i.state() == InstanceState.INIT;
       for (String fault : i.faults()) {
         // A BACKUP that waits for its plane may be one for a better reason.
-        boolean decides = !i.state().equals("BACKUP") || i.master() == null;
+        boolean decides = i.state() != InstanceState.BACKUP || i.master() == null;
         add(start ? "start" : "fault", decides, fault + evidence(fault));
       }
       if (i.faults().isEmpty()) {
@@ -192,10 +196,10 @@ public record Why(
     /** The evidence about the BFD session or the plane that a fault names. */
     private String evidence(String fault) {
       for (Tracker t : i.trackers()) {
-        if (t.kind().equals("bfd") && fault.equals("BFD session " + t.name() + " is down")) {
+        if (t.kind() == TrackerKind.BFD && fault.equals("BFD session " + t.name() + " is down")) {
           return ": " + t.evidence();
         }
-        if (t.kind().equals("plane") && fault.equals("no plane forwards for its addresses")) {
+        if (t.kind() == TrackerKind.PLANE && fault.equals("no plane forwards for its addresses")) {
           return ": " + t.evidence();
         }
       }
@@ -204,7 +208,7 @@ public record Why(
 
     private void bfdThatDoesNotRun() {
       for (Tracker t : i.trackers()) {
-        if (t.kind().equals("bfd") && t.standing().equals("unknown") && !t.evidence().isEmpty()) {
+        if (t.kind() == TrackerKind.BFD && t.isUnknown() && !t.evidence().isEmpty()) {
           String what = t.name().equals("fast_failover") ? "" : "session ";
           add("bfd", false, what + t.name() + " changes nothing: " + t.evidence());
         }
@@ -230,7 +234,7 @@ public record Why(
       text.append(i.effectivePriority()).append(" = ").append(String.join(" ", i.priorityTerms()));
       for (Tracker t : i.trackers()) {
         String evidence = t.evidence().isEmpty() ? "" : ": " + t.evidence();
-        if (t.term() == 0 && t.weight() > 0 && t.standing().equals("down")) {
+        if (t.term() == 0 && t.weight() > 0 && t.isDown()) {
           text.append(" (+%d is missing, as %s fails%s)".formatted(t.weight(), t.name(), evidence));
         } else if (t.term() != 0 && !evidence.isEmpty()) {
           text.append(" (").append(t.name()).append(evidence).append(')');
@@ -281,9 +285,9 @@ public record Why(
         return;
       }
       List<String> others = new ArrayList<>();
-      for (Vrrp other : all) {
+      for (VrrpReport other : all) {
         if (group.members().contains(other.name()) && !other.name().equals(i.name())) {
-          others.add(other.name() + " " + other.state());
+          others.add(other.name() + " " + other.state().word());
         }
       }
       add(
@@ -291,7 +295,7 @@ public record Why(
           i.waitsForGroup(),
           group.name()
               + " is "
-              + group.state()
+              + group.state().word()
               + (others.isEmpty() ? "" : ": " + String.join(", ", others))
               + (i.waitsForGroup()
                   ? "; our timer has expired, and we are waiting for the other members"
@@ -304,7 +308,7 @@ public record Why(
         add(
             "timer",
             false,
-            (i.state().equals("MASTER") ? "next advert in " : "Master_Down_Timer ends in ")
+            (i.state() == InstanceState.MASTER ? "next advert in " : "Master_Down_Timer ends in ")
                 + seconds(left));
       }
     }
@@ -316,10 +320,10 @@ public record Why(
     String verdict() {
       String head =
           switch (i.state()) {
-            case "MASTER" -> "we are MASTER: ";
-            case "BACKUP" ->
+            case MASTER -> "we are MASTER: ";
+            case BACKUP ->
                 (i.master() == null ? "no MASTER is known" : i.master() + " is MASTER") + ": ";
-            default -> "we are in " + i.state() + " and cannot be MASTER: ";
+            default -> "we are in " + i.state().word() + " and cannot be MASTER: ";
           };
       // A group that holds us back decides after the election, which we had won.
       Term decisive = null;

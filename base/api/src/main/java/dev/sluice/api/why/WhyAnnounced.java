@@ -2,6 +2,7 @@ package dev.sluice.api.why;
 
 import dev.sluice.api.event.Event;
 import dev.sluice.api.status.AnnounceReport;
+import dev.sluice.api.status.RouteState;
 import dev.sluice.api.status.StatusReport;
 import io.avaje.jsonb.Json;
 import java.util.List;
@@ -47,5 +48,5 @@ public record WhyAnnounced(
    * @param at ISO-8601, UTC
    */
   @Json(naming = Json.Naming.LowerUnderscore)
-  public record Change(String at, String from, String to, String cause) {}
+  public record Change(String at, RouteState from, RouteState to, String cause) {}
 }

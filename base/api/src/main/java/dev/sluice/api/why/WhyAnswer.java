@@ -3,7 +3,7 @@ package dev.sluice.api.why;
 import dev.sluice.api.Api;
 import dev.sluice.api.event.Event;
 import dev.sluice.api.status.StatusReport;
-import dev.sluice.api.status.StatusReport.Vrrp;
+import dev.sluice.api.status.VrrpReport;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -58,8 +58,8 @@ public sealed interface WhyAnswer permits Why, WhyAnnounced, WhyReal, WhyService
   }
 
   /** The instance of this name, or that has this address. */
-  static Optional<Vrrp> instance(String kind, String name, List<Vrrp> all) {
-    Predicate<Vrrp> meant =
+  static Optional<VrrpReport> instance(String kind, String name, List<VrrpReport> all) {
+    Predicate<VrrpReport> meant =
         switch (kind) {
           case "instance" -> one -> one.name().equals(name);
           // As it stands in the configuration, with the length of its network.

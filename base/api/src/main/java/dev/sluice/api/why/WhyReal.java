@@ -52,20 +52,7 @@ public record WhyReal(
       boolean failOpenActive,
       StatusReport.Real real,
       List<StatusReport.Symptom> signs,
-      @Nullable String serviceName) {
-
-    /** Without a name. */
-    public Place(
-        String vip,
-        int port,
-        String protocol,
-        boolean sorryServerActive,
-        boolean failOpenActive,
-        StatusReport.Real real,
-        List<StatusReport.Symptom> signs) {
-      this(vip, port, protocol, sorryServerActive, failOpenActive, real, signs, null);
-    }
-  }
+      @Nullable String serviceName) {}
 
   /** The real server of this address, with or without its port; no places: there is none. */
   public static WhyReal of(StatusReport report, String name) {

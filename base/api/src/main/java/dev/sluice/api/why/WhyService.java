@@ -1,6 +1,7 @@
 package dev.sluice.api.why;
 
 import dev.sluice.api.event.Event;
+import dev.sluice.api.status.PlaneType;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.linux.Addresses;
 import io.avaje.jsonb.Json;
@@ -63,7 +64,7 @@ public record WhyService(
                     || name.equals(name(s)))
             .toList(),
         report.signs(),
-        report.plane().kind().equals("none") ? report.plane().note() : null);
+        report.plane().kind() == PlaneType.NONE ? report.plane().note() : null);
   }
 
   /**

@@ -2,10 +2,12 @@ package dev.sluice.api.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.OpenEnum;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Severity;
 import dev.sluice.api.testing.ProblemLifecycle;
+import dev.sluice.api.testing.Samples;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -13,20 +15,20 @@ import org.junit.jupiter.api.Test;
 class ServerTroubleTest {
   private static StatusReport.Real real(int number, String state) {
     var check = new StatusReport.Check("TCP_CHECK", false, "connection refused", 1, null);
-    return new StatusReport.Real(
+    return Samples.of(
+        StatusReport.Real.class,
         "10.0.0." + number,
         80,
         state.equals("up") ? 1 : 0,
         1,
-        state,
+        OpenEnum.of(ServerCondition.class, state),
         0,
         0,
         0,
         0,
         0,
         check,
-        List.of(),
-        false);
+        List.of());
   }
 
   private List<Problem> problems = List.of();
@@ -35,13 +37,14 @@ class ServerTroubleTest {
       String state, String serving, boolean failsOpen, StatusReport.Real... reals) {
     return ServerTrouble.of(
         "192.0.2.10:80/tcp",
-        new StatusReport.Service(
+        Samples.of(
+            StatusReport.Service.class,
             "192.0.2.10",
             80,
             "tcp",
             "rr",
             "DR",
-            state,
+            OpenEnum.of(ServiceCondition.class, state),
             1,
             null,
             false,
@@ -50,7 +53,7 @@ class ServerTroubleTest {
             0,
             List.of(reals),
             false,
-            serving,
+            OpenEnum.of(Serving.class, serving),
             0,
             32,
             0,
@@ -58,8 +61,7 @@ class ServerTroubleTest {
             null,
             null,
             false,
-            failsOpen,
-            null));
+            failsOpen));
   }
 
   private static List<String> of(String state, StatusReport.Real... reals) {

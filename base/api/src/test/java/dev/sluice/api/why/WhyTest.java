@@ -3,12 +3,17 @@ package dev.sluice.api.why;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Api;
+import dev.sluice.api.OpenEnum;
+import dev.sluice.api.status.InstanceState;
+import dev.sluice.api.status.PlaneType;
 import dev.sluice.api.status.StatusReport;
-import dev.sluice.api.status.StatusReport.Decision;
 import dev.sluice.api.status.StatusReport.SyncGroup;
-import dev.sluice.api.status.StatusReport.Tracker;
-import dev.sluice.api.status.StatusReport.Transition;
-import dev.sluice.api.status.StatusReport.Vrrp;
+import dev.sluice.api.status.TrackerKind;
+import dev.sluice.api.status.VrrpReport;
+import dev.sluice.api.status.VrrpReport.Decision;
+import dev.sluice.api.status.VrrpReport.Tracker;
+import dev.sluice.api.status.VrrpReport.Transition;
+import dev.sluice.api.testing.Samples;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +22,12 @@ import org.junit.jupiter.api.Test;
 class WhyTest {
   private static final Transition WON =
       new Transition(
-          "2026-11-01T11:57:30Z", "BACKUP", "MASTER", "no master heard", 100, "base 100");
+          "2026-11-01T11:57:30Z",
+          InstanceState.BACKUP,
+          InstanceState.MASTER,
+          "no master heard",
+          100,
+          "base 100");
 
   /** An instance with priority 100 that hears 10.0.0.2. */
   private static final class Specimen {
@@ -38,7 +48,7 @@ class WhyTest {
           List.of(
               new Decision(
                   "2026-11-01T11:57:30Z",
-                  state,
+                  OpenEnum.of(InstanceState.class, state),
                   text,
                   effective,
                   "base 100",
@@ -46,11 +56,12 @@ class WhyTest {
                   masterPriority));
     }
 
-    Vrrp build() {
+    VrrpReport build() {
       boolean leads = state.equals("MASTER");
-      return new Vrrp(
+      return Samples.of(
+          VrrpReport.class,
           "VI_1",
-          state,
+          OpenEnum.of(InstanceState.class, state),
           51,
           3,
           "eth0",
@@ -73,13 +84,13 @@ class WhyTest {
           trackers,
           leads ? List.of(WON) : List.of(),
           decisions,
-          new StatusReport.Lease(10, leads),
-          null);
+          new VrrpReport.Lease(10, leads));
     }
 
     Why why(SyncGroup... groups) {
       return Why.of(
-          StatusReport.asConfigured(
+          Samples.of(
+              StatusReport.class,
               "1",
               1,
               1,
@@ -89,7 +100,8 @@ class WhyTest {
               List.of(groups),
               List.of(),
               List.of(),
-              new StatusReport.Plane("none", "none", false, List.of(), Map.of(), null, null, false),
+              Samples.of(
+                  StatusReport.Plane.class, PlaneType.NONE, "none", false, List.of(), Map.of()),
               List.of(),
               List.of(),
               new StatusReport.VrrpLoop(true, 0, 0, 0, 0, Map.of()),
@@ -139,7 +151,8 @@ class WhyTest {
     var it = new Specimen();
     it.masterPriority = 150;
     it.effective = 80;
-    it.trackers = List.of(new Tracker("script", "chk", -20, "down", "exit status 1", -20, false));
+    it.trackers =
+        List.of(new Tracker(TrackerKind.SCRIPT, "chk", -20, "down", "exit status 1", -20, false));
     assertThat(it.why().chain().get(1).text())
         .isEqualTo("80 = base 100 -20 script chk (chk: exit status 1)");
   }
@@ -147,7 +160,8 @@ class WhyTest {
   @Test
   void aFailedScriptWhoseWeightIsMissingIsNamed() {
     var it = new Specimen();
-    it.trackers = List.of(new Tracker("script", "chk", 50, "down", "exit status 1", 0, false));
+    it.trackers =
+        List.of(new Tracker(TrackerKind.SCRIPT, "chk", 50, "down", "exit status 1", 0, false));
     assertThat(it.why().chain().get(1).text())
         .endsWith("(+50 is missing, as chk fails: exit status 1)");
   }
@@ -183,7 +197,7 @@ class WhyTest {
     it.group = "G";
     it.waitsForGroup = true;
     it.decided("10.0.0.2 has the lower priority: we take over when the timer expires");
-    Why why = it.why(new SyncGroup("G", "BACKUP", List.of("VI_1", "VI_2")));
+    Why why = it.why(new SyncGroup("G", InstanceState.BACKUP, List.of("VI_1", "VI_2")));
     assertThat(why.verdict())
         .contains("our timer has expired, and we are waiting for the other members");
   }
@@ -210,7 +224,13 @@ class WhyTest {
     it.trackers =
         List.of(
             new Tracker(
-                "bfd", "peer", 0, "down", "10.0.0.2 no longer receives our packets", 0, false));
+                TrackerKind.BFD,
+                "peer",
+                0,
+                "down",
+                "10.0.0.2 no longer receives our packets",
+                0,
+                false));
     assertThat(decisive(it.why()))
         .isEqualTo(
             new Why.Term(
@@ -225,7 +245,13 @@ class WhyTest {
     it.trackers =
         List.of(
             new Tracker(
-                "bfd", "peer", 0, "unknown", "bfdd (process 12) has UDP port 3784", 0, false));
+                TrackerKind.BFD,
+                "peer",
+                0,
+                "unknown",
+                "bfdd (process 12) has UDP port 3784",
+                0,
+                false));
     assertThat(it.why().chain())
         .contains(
             new Why.Term(
@@ -233,7 +259,7 @@ class WhyTest {
     it.trackers =
         List.of(
             new Tracker(
-                "bfd",
+                TrackerKind.BFD,
                 "fast_failover",
                 0,
                 "unknown",

@@ -1,10 +1,10 @@
 package dev.sluice.director.address;
 
+import dev.sluice.api.status.Serving;
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.AddressOwners;
 import dev.sluice.director.plan.HostAddresses;
-import dev.sluice.director.plan.Serving;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.lvs.ServiceTable;
@@ -185,7 +185,7 @@ public final class AddressTable {
   /** Whether another director serves a service, and tells of its connections. */
   public boolean isElsewhere(VirtualServer.Key service) {
     return switch (serving(service)) {
-      case BY_MARK, MASTER, HELD, LOCAL, WITHDRAWN, UNKNOWN -> false;
+      case BY_MARK, MASTER, HELD, LOCAL, WITHDRAWN, UNKNOWN, UNRECOGNIZED -> false;
       case STANDBY, ELSEWHERE, ABSENT, UNROUTED -> true;
     };
   }
@@ -232,7 +232,7 @@ public final class AddressTable {
   public ServiceTable.Service applied(ServiceTable.Service service) {
     return switch (serving(service.key())) {
       case BY_MARK, MASTER, HELD, LOCAL -> service.in(Force.ALWAYS);
-      case STANDBY, WITHDRAWN, UNKNOWN -> quiet(service).in(Force.ALWAYS);
+      case STANDBY, WITHDRAWN, UNKNOWN, UNRECOGNIZED -> quiet(service).in(Force.ALWAYS);
       case ELSEWHERE -> quiet(service).in(mayAskRouting(service) ? Force.BY_ROUTE : Force.NEVER);
       case ABSENT -> quiet(service).in(Force.BY_ROUTE);
       case UNROUTED -> closed(service);

@@ -9,6 +9,7 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.AnnounceReport;
+import dev.sluice.api.status.RouteState;
 import dev.sluice.api.status.StatusReport.Symptom;
 import dev.sluice.api.why.Why;
 import dev.sluice.api.why.WhyAnnounced;
@@ -50,10 +51,20 @@ public record AnnounceReports(
         addresses.stream().map(this::report).toList());
   }
 
+  private static RouteState state(@Nullable RouteClass announced) {
+    return switch (announced) {
+      case UP -> RouteState.UP;
+      case BACKUP -> RouteState.BACKUP;
+      case DRAIN -> RouteState.DRAIN;
+      case LAST -> RouteState.LAST;
+      case null -> RouteState.WITHDRAWN;
+    };
+  }
+
   private AnnounceReport.Address report(Announcement a) {
     return new AnnounceReport.Address(
         Addresses.text(a.address()),
-        RouteClass.word(a.announced()),
+        state(a.announced()),
         time(a.since()),
         a.reason().fact(),
         a.announced() == null ? List.of() : router.exporting(a.address()),
@@ -160,8 +171,7 @@ public record AnnounceReports(
         chain,
         a.history().stream()
             .map(c ->
-                new WhyAnnounced.Change(
-                    time(c.at()), RouteClass.word(c.from()), RouteClass.word(c.to()), c.cause()))
+                new WhyAnnounced.Change(time(c.at()), state(c.from()), state(c.to()), c.cause()))
             .toList(),
         signs.stream().filter(sign -> told.address().equals(sign.vip())).toList());
   }
@@ -204,7 +214,7 @@ public record AnnounceReports(
       Announcement a, @Nullable RouteClass to, @Nullable String obstacle) {
     return new DirectorAnswer.Announced(
         Addresses.text(a.address()),
-        RouteClass.word(to),
+        state(to),
         others(a.address()).stream().map(peer -> Addresses.text(peer.address())).toList(),
         obstacle);
   }

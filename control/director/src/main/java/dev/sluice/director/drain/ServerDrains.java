@@ -2,6 +2,7 @@ package dev.sluice.director.drain;
 
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
+import dev.sluice.api.override.DrainState;
 import dev.sluice.api.override.ServerDrain;
 import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.config.model.forwarding.Protocol;
@@ -344,10 +345,10 @@ public final class ServerDrains {
     if (server == null || server.admin() == null || began == null) {
       return null;
     }
-    String state =
+    DrainState state =
         server.admin() == AdminState.MAINTENANCE
-            ? "maintenance"
-            : server.count.empty() ? "drained" : "draining";
+            ? DrainState.MAINTENANCE
+            : server.count.empty() ? DrainState.DRAINED : DrainState.DRAINING;
     return new ServerDrain(state, began, server.count.connections());
   }
 

@@ -2,6 +2,7 @@ package dev.sluice.director.drift;
 
 import dev.sluice.api.config.DriftAnswer;
 import dev.sluice.api.config.DriftAnswer.Difference;
+import dev.sluice.api.config.DriftState;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
@@ -307,7 +308,7 @@ public final class Drift {
     ServiceDigests theirs = digests(peer);
     if (told == null || theirs == null || !theirs.answer().questions().contains(number)) {
       return new DriftAnswer.Peer(
-          address, peer.name(), "unknown", obstacle(peer), List.of(), false);
+          address, peer.name(), DriftState.UNKNOWN, obstacle(peer), List.of(), false);
     }
     List<Difference> found;
     String reason = null;
@@ -328,7 +329,7 @@ public final class Drift {
     return new DriftAnswer.Peer(
         address,
         peer.name(),
-        found.isEmpty() && !more ? "same" : "different",
+        found.isEmpty() && !more ? DriftState.SAME : DriftState.DIFFERENT,
         reason,
         named(found.stream().limit(MOST_DIFFERENCES).toList()),
         more || found.size() > MOST_DIFFERENCES);

@@ -1,9 +1,10 @@
 package dev.sluice.director.event;
 
+import dev.sluice.api.status.SymptomKind;
+
 /**
  * The explanation of a symptom.
  *
- * @param kind the symptom in one word, for programs: {@code unanswered}
  * @param subject the service or address that it is about
  * @param fact the observation
  * @param likely the probable cause
@@ -12,7 +13,7 @@ package dev.sluice.director.event;
  * @param otherwise another possible remedy; empty: none
  */
 public record Explanation(
-    String kind,
+    SymptomKind kind,
     String subject,
     String fact,
     String likely,
@@ -21,7 +22,7 @@ public record Explanation(
     String otherwise) {
   /** An explanation with a single remedy. */
   public Explanation(
-      String kind, String subject, String fact, String likely, String proof, String remedy) {
+      SymptomKind kind, String subject, String fact, String likely, String proof, String remedy) {
     this(kind, subject, fact, likely, proof, remedy, "");
   }
 

@@ -5,6 +5,7 @@ import dev.sluice.announce.provider.ProviderAnswer.Holder;
 import dev.sluice.announce.provider.ProviderAnswer.Refused;
 import dev.sluice.announce.provider.ProviderCall;
 import dev.sluice.api.status.FloatingReport;
+import dev.sluice.api.status.FloatingState;
 import dev.sluice.config.model.address.FloatingAddress;
 import dev.sluice.director.event.FloatingEvent;
 import dev.sluice.director.event.JournalEvent;
@@ -364,12 +365,14 @@ final class AddressLoop {
   }
 
   FloatingReport report(List<String> troubles) {
-    String state =
+    FloatingState state =
         unconfirmedSince() != Moment.NEVER
-            ? "moving"
+            ? FloatingState.MOVING
             : holder == null
-                ? "unknown"
-                : holder.holder() == null ? "unassigned" : isHere() ? "here" : "elsewhere";
+                ? FloatingState.UNKNOWN
+                : holder.holder() == null
+                    ? FloatingState.UNASSIGNED
+                    : isHere() ? FloatingState.HERE : FloatingState.ELSEWHERE;
     return new FloatingReport(
         Addresses.text(settings.address()),
         settings.provider().word(),

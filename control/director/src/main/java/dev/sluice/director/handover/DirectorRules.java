@@ -5,6 +5,7 @@ import dev.sluice.announce.RouteClass;
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorAnswer.Announced;
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.handover.Difference.Kind;
@@ -64,18 +65,20 @@ final class DirectorRules {
             : announced.addresses().stream().map(a -> leave(a, announced)).toList();
     List<Announced> stuck = addresses.stream().filter(a -> a.obstacle() != null).toList();
     if (!stuck.isEmpty() && !order.force()) {
-      return end(new DirectorAnswer("refused", List.of(), null, null, stuck)).waitingIf(passes);
+      return end(new DirectorAnswer(MoveResult.REFUSED, List.of(), null, null, stuck))
+          .waitingIf(passes);
     }
     List<Group> serving = groups.stream().filter(Group::hasMaster).toList();
     List<SwitchoverAnswer> moves = serving.stream().map(this::leave).toList();
     List<SwitchoverAnswer> refused = moves.stream().filter(m -> m.reason() != null).toList();
     if (!refused.isEmpty() && !order.force()) {
-      return end(new DirectorAnswer("refused", refused, null, null)).waitingIf(passes);
+      return end(new DirectorAnswer(MoveResult.REFUSED, refused, null, null, List.of()))
+          .waitingIf(passes);
     }
     String fate = ConnectionFate.join(fate(), StayingAddresses.of(serving, now));
     Verdict verdict =
         order.dryRun()
-            ? end(new DirectorAnswer("possible", moves, null, fate, addresses))
+            ? end(new DirectorAnswer(MoveResult.POSSIBLE, moves, null, fate, addresses))
             : new Verdict.Go(
                 new Plan(
                     Direction.LEAVE,
@@ -110,8 +113,8 @@ final class DirectorRules {
         passes |= refusal.passes();
         // With --force an obstacle is only named.
         yield order.force()
-            ? new SwitchoverAnswer("possible", group.names(), null, null, refusal.reason())
-            : group.answer("refused", refusal.reason());
+            ? new SwitchoverAnswer(MoveResult.POSSIBLE, group.names(), null, null, refusal.reason())
+            : group.answer(MoveResult.REFUSED, refusal.reason());
       }
       case SuccessorChoice.Successor(Peer peer, List<Peer> possible) -> {
         possible.forEach(one -> successors.add(one.address()));
@@ -120,9 +123,9 @@ final class DirectorRules {
                 MoveRule.DRAIN.objections(
                     possible.stream().map(to -> inquiry.compare(null, to, group))));
         yield refusal != null && !order.force()
-            ? group.answer("refused", refusal)
+            ? group.answer(MoveResult.REFUSED, refusal)
             : new SwitchoverAnswer(
-                "possible", group.names(), Addresses.text(peer.address()), null, null);
+                MoveResult.POSSIBLE, group.names(), Addresses.text(peer.address()), null, null);
       }
     };
   }
@@ -211,12 +214,13 @@ final class DirectorRules {
     Objections found = Objections.of(objections.stream());
     List<SwitchoverAnswer> moves =
         standing.stream()
-            .map(g -> new SwitchoverAnswer("possible", g.names(), null, null, null))
+            .map(g -> new SwitchoverAnswer(MoveResult.POSSIBLE, g.names(), null, null, null))
             .toList();
     List<Announced> addresses = drained == null ? List.of() : drained.unmoved();
     Verdict go =
         order.dryRun()
-            ? end(new DirectorAnswer("possible", moves, null, found.after(null), addresses))
+            ? end(
+                new DirectorAnswer(MoveResult.POSSIBLE, moves, null, found.after(null), addresses))
             : new Verdict.Go(
                 new Plan(
                     Direction.COME_BACK,
@@ -231,7 +235,7 @@ final class DirectorRules {
   }
 
   static Verdict refused(String reason) {
-    return end(new DirectorAnswer("refused", List.of(), reason, null));
+    return end(DirectorAnswer.of(MoveResult.REFUSED, reason));
   }
 
   static Verdict end(DirectorAnswer answer) {

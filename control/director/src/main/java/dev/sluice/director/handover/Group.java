@@ -1,5 +1,6 @@
 package dev.sluice.director.handover;
 
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.director.cluster.Routers;
 import dev.sluice.linux.Addresses;
@@ -159,7 +160,7 @@ record Group(List<Instance> members) {
   }
 
   /** An answer in which nothing has moved. */
-  SwitchoverAnswer answer(String result, @Nullable String reason) {
+  SwitchoverAnswer answer(MoveResult result, @Nullable String reason) {
     return new SwitchoverAnswer(result, names(), master(), null, reason);
   }
 }

@@ -1,5 +1,6 @@
 package dev.sluice.director.handover;
 
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.cluster.Contest;
@@ -332,7 +333,7 @@ public final class Handover {
   private @Nullable Stage finish(Plan plan, List<SwitchoverAnswer> moves, Moment time) {
     boolean moved =
         !(plan.drain() instanceof Plan.NoDrain)
-            || moves.stream().anyMatch(move -> !move.result().equals("nobody"));
+            || moves.stream().anyMatch(move -> move.result() != MoveResult.NOBODY);
     if (moved && plan.preparation() instanceof Plan.Followers) {
       lingersUntil = time.nanos() + Contest.FOLLOWING_NANOS;
     }

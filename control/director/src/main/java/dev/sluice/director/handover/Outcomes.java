@@ -3,6 +3,7 @@ package dev.sluice.director.handover;
 import dev.sluice.announce.router.RouterView;
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.port.Moment;
@@ -40,10 +41,13 @@ final class Outcomes {
               ? returned(group, then, millis)
               : waited
                   ? left(group, then, millis)
-                  : new SwitchoverAnswer("begun", group.names(), null, null, null);
+                  : new SwitchoverAnswer(MoveResult.BEGUN, group.names(), null, null, null);
       String unmoved =
-          waited && move.result().equals("done") ? now.floating().unmoved(then.names()) : null;
-      moves.add(unmoved == null ? move : then.answer("nobody", "VRRP has moved, but " + unmoved));
+          waited && move.result() == MoveResult.DONE ? now.floating().unmoved(then.names()) : null;
+      moves.add(
+          unmoved == null
+              ? move
+              : then.answer(MoveResult.NOBODY, "VRRP has moved, but " + unmoved));
     }
     return moves;
   }
@@ -55,30 +59,32 @@ final class Outcomes {
    */
   static SwitchoverAnswer left(Group told, Group then, double millis) {
     if (then.members().isEmpty()) {
-      return new SwitchoverAnswer("nobody", told.names(), null, null, "a reload has removed it");
+      return new SwitchoverAnswer(
+          MoveResult.NOBODY, told.names(), null, null, "a reload has removed it");
     }
     if (then.hasMaster() && told.hasMaster() && then.terms() > told.terms()) {
       return then.answer(
-          "nobody",
+          MoveResult.NOBODY,
           "another router took over and left again, so this one is MASTER: 'sluice status' there says why");
     }
     return then.hasMaster()
         ? then.answer(
-            "nobody",
+            MoveResult.NOBODY,
             "no other router took over within "
                 + Math.round(millis / 1e3)
                 + " s: this one is still MASTER, and served its addresses throughout")
-        : new SwitchoverAnswer("done", then.names(), then.master(), millis, null);
+        : new SwitchoverAnswer(MoveResult.DONE, then.names(), then.master(), millis, null);
   }
 
   /** Of instances that were told to come back. */
   static SwitchoverAnswer returned(Group told, Group then, double millis) {
     if (then.members().isEmpty()) {
-      return new SwitchoverAnswer("stays", told.names(), null, null, "a reload has removed it");
+      return new SwitchoverAnswer(
+          MoveResult.STAYS, told.names(), null, null, "a reload has removed it");
     }
     Instance first = then.first();
     if (first.state() == VrrpState.MASTER) {
-      return new SwitchoverAnswer("done", then.names(), then.master(), millis, null);
+      return new SwitchoverAnswer(MoveResult.DONE, then.names(), then.master(), millis, null);
     }
     if (then.master() == null) {
       String remedy =
@@ -86,10 +92,10 @@ final class Outcomes {
               ? ": fix the interface or the tracker that 'sluice why instance %s' shows"
                   .formatted(first.name())
               : "";
-      return then.answer("stays", "it is " + first.state() + remedy);
+      return then.answer(MoveResult.STAYS, "it is " + first.state() + remedy);
     }
     return then.answer(
-        "stays",
+        MoveResult.STAYS,
         first.masterPriority() < first.priority()
             ? "%s stays MASTER for now: 'sluice why vrrp %s' says why"
                 .formatted(then.master(), first.name())
@@ -102,9 +108,8 @@ final class Outcomes {
   static Order.Outcome unprepared(Order order, Plan plan, InetAddress successor) {
     String reason = Addresses.text(successor) + " did not prepare for the addresses in time";
     return order instanceof Order.Switchover
-        ? new Order.Switched(plan.groups().getFirst().answer("refused", reason))
-        : new Order.Drained(
-            new DirectorAnswer("refused", List.of(), reason + SiteMove.FORCE, null));
+        ? new Order.Switched(plan.groups().getFirst().answer(MoveResult.REFUSED, reason))
+        : new Order.Drained(DirectorAnswer.of(MoveResult.REFUSED, reason + SiteMove.FORCE));
   }
 
   /**
@@ -122,7 +127,7 @@ final class Outcomes {
     if (order instanceof Order.Switchover) {
       SwitchoverAnswer move = moves.getFirst();
       return new Order.Switched(
-          move.result().equals("done") ? move.with(plan.connections()) : move);
+          move.result() == MoveResult.DONE ? move.with(plan.connections()) : move);
     }
     String reason =
         unconfirmed.isEmpty()
@@ -131,25 +136,27 @@ final class Outcomes {
                 + unconfirmed.stream().map(Addresses::text).collect(Collectors.joining(", "))
                 + ": a director learns of it as soon as it reaches one that knows";
     boolean undrained = plan.comesBack() && plan.drain() instanceof Plan.OfDirector;
-    String result = result(order, plan, moves);
+    MoveResult result = result(order, plan, moves);
     return new Order.Drained(
         new DirectorAnswer(
             result,
             moves,
             reason,
-            result.equals("stays") ? null : plan.connections(),
+            result == MoveResult.STAYS ? null : plan.connections(),
             undrained && announced != null ? announced.unmoved() : plan.addresses()));
   }
 
-  private static String result(Order order, Plan plan, List<SwitchoverAnswer> moves) {
+  private static MoveResult result(Order order, Plan plan, List<SwitchoverAnswer> moves) {
     if (plan.comesBack()) {
-      boolean none = moves.stream().allMatch(move -> move.result().equals("stays"));
-      return none && plan.drain() instanceof Plan.NoDrain ? "stays" : "done";
+      boolean none = moves.stream().allMatch(move -> move.result() == MoveResult.STAYS);
+      return none && plan.drain() instanceof Plan.NoDrain ? MoveResult.STAYS : MoveResult.DONE;
     }
     if (order instanceof Order.DrainDirector(DirectorOrder given) && !given.waits()) {
-      return "begun";
+      return MoveResult.BEGUN;
     }
-    return moves.stream().allMatch(move -> move.result().equals("done")) ? "done" : "nobody";
+    return moves.stream().allMatch(move -> move.result() == MoveResult.DONE)
+        ? MoveResult.DONE
+        : MoveResult.NOBODY;
   }
 
   /** Of a drain that the routers have not followed. */
@@ -167,6 +174,6 @@ final class Outcomes {
             + what
             + "'";
     return new Order.Drained(
-        new DirectorAnswer("nobody", moves, reason, plan.connections(), plan.addresses()));
+        new DirectorAnswer(MoveResult.NOBODY, moves, reason, plan.connections(), plan.addresses()));
   }
 }

@@ -1,6 +1,7 @@
 package dev.sluice.director.handover;
 
 import dev.sluice.api.maintenance.DirectorAnswer.Announced;
+import dev.sluice.api.status.RouteState;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sync.SiteOrders;
 import java.net.InetAddress;
@@ -91,7 +92,7 @@ record SiteMove(String site, List<Director> directors, SiteOrders orders, Set<In
         staying().stream().filter(d -> d.announced.contains(address)).map(Director::name).toList();
     return new Announced(
         Addresses.text(address),
-        "drain",
+        RouteState.DRAIN,
         others,
         others.isEmpty()
             ? "no director of another site announces it as up or backup, to a router" + FORCE

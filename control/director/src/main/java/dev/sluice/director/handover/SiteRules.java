@@ -7,6 +7,7 @@ import dev.sluice.announce.Announcement;
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorAnswer.Announced;
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.Site;
@@ -69,7 +70,8 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
     if (asks && !stuck.isEmpty()) {
       // A peer learns a second or two late that its routing daemon has begun to export.
       List<Announced> explained = stuck.stream().map(one -> explain(one, move)).toList();
-      return new Verdict.Wait(end(new DirectorAnswer("refused", List.of(), null, null, explained)));
+      return new Verdict.Wait(
+          end(new DirectorAnswer(MoveResult.REFUSED, List.of(), null, null, explained)));
     }
     Objections found =
         addresses.isEmpty() && now.announced().isEmpty()
@@ -80,7 +82,7 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
         found.after(ConnectionFate.join(unshared(move), now.usesFullNat() ? FULL_NAT : null));
     Verdict go =
         order.dryRun()
-            ? end(new DirectorAnswer("possible", List.of(), null, fate, addresses))
+            ? end(new DirectorAnswer(MoveResult.POSSIBLE, List.of(), null, fate, addresses))
             : go(Direction.LEAVE, new Plan.Followers(now.heard(), !order.force()), fate, addresses);
     return found.decide(null, !asks, DirectorRules::refused, go);
   }
@@ -154,7 +156,7 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
             unknownOnReturn());
     Verdict go =
         order.dryRun()
-            ? end(new DirectorAnswer("possible", List.of(), null, fate))
+            ? end(new DirectorAnswer(MoveResult.POSSIBLE, List.of(), null, fate, List.of()))
             : go(Direction.COME_BACK, now.forReturn(unasked), fate, List.of());
     return eachPair(move, this::onUndrain)
         .decide(

@@ -1,6 +1,7 @@
 package dev.sluice.director.handover;
 
 import dev.sluice.api.Failure;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.director.handover.Plan.Direction;
 import dev.sluice.director.port.Order;
@@ -96,11 +97,11 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
       @Nullable String fate,
       boolean dryRun) {
     return dryRun
-        ? new Verdict.End(new Order.Switched(group.answer("possible", null).with(fate)))
+        ? new Verdict.End(new Order.Switched(group.answer(MoveResult.POSSIBLE, null).with(fate)))
         : new Verdict.Go(Plan.of(direction, preparation, group, fate));
   }
 
   private static Verdict refused(Group group, String reason) {
-    return new Verdict.End(new Order.Switched(group.answer("refused", reason)));
+    return new Verdict.End(new Order.Switched(group.answer(MoveResult.REFUSED, reason)));
   }
 }

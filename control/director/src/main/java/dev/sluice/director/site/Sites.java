@@ -3,7 +3,9 @@ package dev.sluice.director.site;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.api.status.SiteCondition;
 import dev.sluice.api.status.SiteReport;
+import dev.sluice.api.status.SiteRole;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.service.Site;
@@ -44,7 +46,8 @@ public record Sites(
           .thenComparing(SiteState::healthy)
           .thenComparingInt(SiteState::serversUp);
 
-  private static final Set<String> NOT_SERVING = Set.of("drained", "unreachable", "down");
+  private static final Set<SiteCondition> NOT_SERVING =
+      Set.of(SiteCondition.DRAINED, SiteCondition.UNREACHABLE, SiteCondition.DOWN);
 
   /** A director, and how it sees its site; null: it does not say. */
   private record Witness(SiteReport.Director director, @Nullable SiteState state) {}
@@ -96,7 +99,7 @@ public record Sites(
         witnesses(own.name()).entrySet().stream().map(e -> line(e.getKey(), e.getValue())).toList();
     return new SiteReport(
         own.name(),
-        drains.isSiteDrained() ? "drained" : own.backup() ? "backup" : "up",
+        drains.isSiteDrained() ? SiteRole.DRAINED : own.backup() ? SiteRole.BACKUP : SiteRole.UP,
         health.addresses(),
         lines.stream()
             .skip(1)
@@ -129,7 +132,7 @@ public record Sites(
         ProblemCode.ALL_SITES_DRAINED.of(
             Subject.DIRECTOR,
             all.stream()
-                .map(site -> site.name() + " is " + site.state())
+                .map(site -> site.name() + " is " + site.state().word())
                 .collect(Collectors.joining(", ", "no site is known to serve: ", "")),
             // An unreachable site may only be cut off from this one.
             "unless clients still reach another site, run 'sluice undrain site %s'"
@@ -189,25 +192,27 @@ public record Sites(
             .filter(Objects::nonNull)
             .max(TELLS_MOST)
             .orElse(null);
-    String state =
+    SiteCondition state =
         drains.orders().drained(name)
-            ? "drained"
+            ? SiteCondition.DRAINED
             : directors.stream().anyMatch(SiteReport.Director::reachable)
-                ? word(seen)
-                : "unreachable";
+                ? condition(seen)
+                : SiteCondition.UNREACHABLE;
     return seen == null
         ? new SiteReport.Line(name, state, null, null, null, directors)
         : new SiteReport.Line(
             name, state, seen.healthy(), seen.serversUp(), seen.servers(), directors);
   }
 
-  private static String word(@Nullable SiteState seen) {
+  private static SiteCondition condition(@Nullable SiteState seen) {
     if (seen == null) {
-      return "unknown";
+      return SiteCondition.UNKNOWN;
     }
     if (seen.borrows()) {
-      return "borrowing";
+      return SiteCondition.BORROWING;
     }
-    return !seen.healthy() ? "down" : seen.standby() ? "standby" : "serving";
+    return !seen.healthy()
+        ? SiteCondition.DOWN
+        : seen.standby() ? SiteCondition.STANDBY : SiteCondition.SERVING;
   }
 }

@@ -8,9 +8,9 @@ import static dev.sluice.director.testing.Blocks.key;
 import static dev.sluice.director.testing.Blocks.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.status.Serving;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.HostAddresses;
-import dev.sluice.director.plan.Serving;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Outbox;

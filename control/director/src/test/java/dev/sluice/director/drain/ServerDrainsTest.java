@@ -55,7 +55,7 @@ class ServerDrainsTest {
   }
 
   private static String state(TestDirector on) {
-    return Objects.requireNonNull(on.view().drain(Blocks.WEB, Blocks.ONE)).state();
+    return Objects.requireNonNull(on.view().drain(Blocks.WEB, Blocks.ONE)).state().word();
   }
 
   private static TestDirector master(String file) {

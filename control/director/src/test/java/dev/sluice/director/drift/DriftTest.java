@@ -3,6 +3,7 @@ package dev.sluice.director.drift;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.config.DriftAnswer;
+import dev.sluice.api.config.DriftState;
 import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.testing.ProblemLifecycle;
@@ -140,7 +141,7 @@ class DriftTest {
   @Test
   void anOverrideShowsInTheDiffAtOnce() {
     TestPair pair = pair(SERVICE, SERVICE);
-    assertThat(diff(pair).result()).isEqualTo("same");
+    assertThat(diff(pair).result()).isEqualTo(DriftState.SAME);
 
     drain(pair.b, "192.0.2.21:80");
     assertThat(lines(pair)).containsExactly("192.0.2.21:80: weight 1 | weight 1, drained");
@@ -157,7 +158,7 @@ class DriftTest {
     pair.pass(30_000);
 
     assertDrifted(pair);
-    assertThat(diff(pair).result()).isEqualTo("same");
+    assertThat(diff(pair).result()).isEqualTo(DriftState.SAME);
   }
 
   @Test
@@ -202,7 +203,7 @@ class DriftTest {
 
     assertThat(pair.a.view().drifted(PEER)).isNull();
     assertThat(pair.a.warnings(ProblemCode.PEER_SERVICES_DIFFER)).isEmpty();
-    assertThat(diff(pair).result()).isEqualTo("unknown");
+    assertThat(diff(pair).result()).isEqualTo(DriftState.UNKNOWN);
   }
 
   @Test

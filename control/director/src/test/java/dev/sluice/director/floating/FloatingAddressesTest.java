@@ -9,9 +9,11 @@ import dev.sluice.announce.provider.ProviderAnswer;
 import dev.sluice.announce.provider.ProviderAnswer.Reason;
 import dev.sluice.announce.provider.ProviderAnswer.Refused;
 import dev.sluice.announce.provider.ProviderCall;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Severity;
+import dev.sluice.api.status.FloatingState;
 import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
@@ -114,7 +116,7 @@ class FloatingAddressesTest {
     director.become(VrrpState.MASTER);
     assertThat(calls()).hasSize(answered + 1);
     assertThat(callsDuring(1)).containsExactly(READ, TAKE, READ);
-    assertThat(director.view().floating().getFirst().state()).isEqualTo("here");
+    assertThat(director.view().floating().getFirst().state()).isEqualTo(FloatingState.HERE);
     run(200);
     assertThat(callsDuring(150)).hasSize(5).containsOnly(READ);
   }
@@ -223,7 +225,7 @@ class FloatingAddressesTest {
         .isInstanceOfSatisfying(
             Order.Switched.class,
             switched -> {
-              assertThat(switched.answer().result()).isEqualTo("nobody");
+              assertThat(switched.answer().result()).isEqualTo(MoveResult.NOBODY);
               assertThat(switched.answer().reason()).contains("VRRP has moved", "after 30 s");
             });
   }

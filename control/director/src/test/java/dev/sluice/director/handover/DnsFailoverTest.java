@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Order;
@@ -37,13 +38,13 @@ class DnsFailoverTest {
 
   private static void assertRefused(TestPair pair) {
     DirectorAnswer answer = drain(pair, false);
-    assertThat(answer.result()).isEqualTo("refused");
+    assertThat(answer.result()).isEqualTo(MoveResult.REFUSED);
     assertThat(answer.reason()).contains("no other site has a master", "--force");
   }
 
   private static void assertGoesAhead(TestPair pair) {
     DirectorAnswer answer = drain(pair, false);
-    assertThat(answer.result()).as(answer.reason()).isEqualTo("done");
+    assertThat(answer.result()).as(answer.reason()).isEqualTo(MoveResult.DONE);
     assertThat(answer.connections()).isNull();
   }
 

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.problem.ProblemCode;
@@ -50,7 +51,7 @@ class HandoverTest {
   void nothingMovesBeforeTheSuccessorHoldsItsResets() {
     pair.fromB = s -> new DirectorSummary(s.name(), false, false, s.routers());
     SwitchoverAnswer answer = switchOver(false, false);
-    assertThat(answer.result()).isEqualTo("refused");
+    assertThat(answer.result()).isEqualTo(MoveResult.REFUSED);
     assertThat(answer.reason()).contains("did not prepare");
     assertThat(pair.a.all(Effect.MoveInstances.class)).isEmpty();
     assertThat(pair.a.told().handsOver()).isFalse();
@@ -59,7 +60,7 @@ class HandoverTest {
   /** Else the peer's answer says "follows", and it stops following just as the addresses move. */
   @Test
   void theLastHandoverDoesNotEndWhileTheNextIsJudged() {
-    assertThat(switchOver(false, false).result()).isEqualTo("done");
+    assertThat(switchOver(false, false).result()).isEqualTo(MoveResult.DONE);
     pair.pass(6_000);
     var _ = pair.a.order(switchover(true, false));
     pair.a.forget();
@@ -71,9 +72,9 @@ class HandoverTest {
 
   @Test
   void thereAndBackIsStoredForTheNextDaemon() {
-    assertThat(switchOver(false, false).result()).isEqualTo("done");
+    assertThat(switchOver(false, false).result()).isEqualTo(MoveResult.DONE);
     assertThat(pair.a.last(Effect.StoreSwitchovers.class).since()).containsOnlyKeys("web");
-    assertThat(switchOver(true, false).result()).isEqualTo("done");
+    assertThat(switchOver(true, false).result()).isEqualTo(MoveResult.DONE);
     assertThat(pair.isAtA()).isTrue();
     assertThat(pair.a.last(Effect.StoreSwitchovers.class).since()).isEmpty();
     assertThat(switchOver(true, false).reason()).contains("is not on standby");
@@ -81,7 +82,7 @@ class HandoverTest {
 
   @Test
   void theWayBackIsRefusedForTheSameReasons() {
-    assertThat(switchOver(false, false).result()).isEqualTo("done");
+    assertThat(switchOver(false, false).result()).isEqualTo(MoveResult.DONE);
     pair.b.busy = Set.of(ONE);
     pair.a.check(false, ONE);
     String loss =
@@ -97,10 +98,10 @@ class HandoverTest {
 
   @Test
   void aForcedReturnThatMovesNothingBreaksNothing() {
-    assertThat(switchOver(false, false).result()).isEqualTo("done");
+    assertThat(switchOver(false, false).result()).isEqualTo(MoveResult.DONE);
     pair.a.interfaces = NOWHERE;
     SwitchoverAnswer answer = switchOver(true, true);
-    assertThat(answer.result()).isEqualTo("stays");
+    assertThat(answer.result()).isEqualTo(MoveResult.STAYS);
     assertThat(answer.connections()).isNull();
   }
 
@@ -111,10 +112,10 @@ class HandoverTest {
             + " which only this director has";
     seeLocalAddress("192.0.2.10");
     assertThat(switchOver(false, false).connections()).isNull();
-    assertThat(switchOver(true, false).result()).isEqualTo("done");
+    assertThat(switchOver(true, false).result()).isEqualTo(MoveResult.DONE);
     seeLocalAddress("192.0.2.1");
     assertThat(switchOver(false, false).connections()).isEqualTo(named);
-    assertThat(switchOver(true, false).result()).isEqualTo("done");
+    assertThat(switchOver(true, false).result()).isEqualTo(MoveResult.DONE);
     assertThat(drain(pair, false, false).connections()).isEqualTo(named);
   }
 
@@ -138,12 +139,12 @@ class HandoverTest {
     var announcing = new TestPair(ANNOUNCE_BLOCK + service(), ANNOUNCE_BLOCK + service());
     announcing.a.traffic = true;
     DirectorAnswer answer = drain(announcing, false, false);
-    assertThat(answer.result()).isEqualTo("nobody");
+    assertThat(answer.result()).isEqualTo(MoveResult.NOBODY);
     assertThat(answer.reason()).startsWith("clients still come here after 15 s");
     assertThat(announcing.a.last(Effect.StoreDrain.class).since()).isNotNull();
 
     assertThat(drain(announcing, true, false).announced())
-        .extracting(DirectorAnswer.Announced::state)
+        .extracting(one -> one.state().word())
         .containsExactly("up");
     assertThat(announcing.a.last(Effect.StoreDrain.class).since()).isNull();
   }

@@ -75,12 +75,12 @@ class RefusalsTest {
     static Said of(Order.Outcome outcome) {
       return switch (outcome) {
         case Order.Switched(SwitchoverAnswer a) ->
-            new Said(a.result(), Objects.toString(a.reason(), ""), a.connections());
+            new Said(a.result().word(), Objects.toString(a.reason(), ""), a.connections());
         case Order.Drained(DirectorAnswer a) -> {
           var reasons = new StringBuilder(Objects.toString(a.reason(), ""));
           a.moves().forEach(move -> reasons.append(Objects.toString(move.reason(), "")));
           a.announced().forEach(one -> reasons.append(Objects.toString(one.obstacle(), "")));
-          yield new Said(a.result(), reasons.toString(), a.connections());
+          yield new Said(a.result().word(), reasons.toString(), a.connections());
         }
         case Order.Failed failed -> throw new AssertionError(failed);
       };

@@ -3,6 +3,7 @@ package dev.sluice.director.site;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.problem.ProblemCode;
@@ -71,7 +72,7 @@ class SiteElectionTest {
         n1.order(new Order.Switchover(new SwitchoverOrder("web", null, false, false), true));
     n1.pass(4_000);
     SwitchoverAnswer said = ((Order.Switched) Objects.requireNonNull(answer.get())).answer();
-    assertThat(said.result()).as(said.reason()).isEqualTo("possible");
+    assertThat(said.result()).as(said.reason()).isEqualTo(MoveResult.POSSIBLE);
   }
 
   @Test

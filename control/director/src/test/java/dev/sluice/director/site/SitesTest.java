@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.announce.router.RouterView;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.status.SiteCondition;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
@@ -57,7 +58,7 @@ class SitesTest {
 
   private static List<String> lines(TestDirector of) {
     return report(of).sites().stream()
-        .map(s -> s.name() + " " + s.state() + " " + s.serversUp() + "/" + s.servers())
+        .map(s -> s.name() + " " + s.state().word() + " " + s.serversUp() + "/" + s.servers())
         .toList();
   }
 
@@ -124,7 +125,7 @@ class SitesTest {
         .isEqualTo(
             new SiteReport.Line(
                 "south",
-                "unreachable",
+                SiteCondition.UNREACHABLE,
                 null,
                 null,
                 null,

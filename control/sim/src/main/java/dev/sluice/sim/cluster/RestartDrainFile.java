@@ -1,6 +1,7 @@
 package dev.sluice.sim.cluster;
 
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.RestartDrain;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.port.Input;
@@ -106,10 +107,9 @@ public final class RestartDrainFile {
   private static boolean isCarriedOut(Order order, Order.Outcome outcome) {
     return switch (outcome) {
       case Order.Failed _ -> false;
-      case Order.Switched(var answer) -> answer.result().equals("done");
+      case Order.Switched(var answer) -> answer.result() == MoveResult.DONE;
       case Order.Drained(var answer) ->
-          order instanceof Order.DrainDirector
-              && !Set.of("refused", "possible").contains(answer.result());
+          order instanceof Order.DrainDirector && answer.result().tookEffect();
     };
   }
 

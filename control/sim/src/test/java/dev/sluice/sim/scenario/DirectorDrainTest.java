@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.sim.cluster.Machine;
 import java.util.List;
@@ -44,19 +45,20 @@ class DirectorDrainTest {
     pair.connect(a, 3);
 
     DirectorAnswer refused = pair.order(a, DRAIN);
-    assertThat(refused.result()).isEqualTo("refused");
+    assertThat(refused.result()).isEqualTo(MoveResult.REFUSED);
     assertThat(refused.moves()).map(SwitchoverAnswer::instances).containsExactly(List.of("mail"));
     assertThat(refused.moves().getFirst().reason())
         .contains("has no vrrp_instance with virtual_router_id 52 and 10.98.0.101");
     pair.stays("a has both", 10, () -> a.holds(WEB) && a.holds(MAIL) && !b.holds(WEB));
 
     b.reload(ScriptedPair.setup(both(100)));
-    pair.await("a drain to be possible", () -> pair.order(a, DRY_RUN).result().equals("possible"));
+    pair.await(
+        "a drain to be possible", () -> pair.order(a, DRY_RUN).result() == MoveResult.POSSIBLE);
     assertThat(moves(pair.order(a, DRY_RUN))).containsExactly("web 10.98.0.2", "mail 10.98.0.2");
     assertThat(pair.holders(MAIL)).containsExactly(a);
 
     DirectorAnswer done = pair.order(a, DRAIN);
-    assertThat(done.result()).isEqualTo("done");
+    assertThat(done.result()).isEqualTo(MoveResult.DONE);
     assertThat(moves(done)).containsExactly("web 10.98.0.2", "mail 10.98.0.2");
     assertThat(pair.holders(WEB)).containsExactly(b);
     assertThat(pair.holders(MAIL)).containsExactly(b);
@@ -64,22 +66,22 @@ class DirectorDrainTest {
     a.reload(ScriptedPair.setup(both(150)));
     pair.stays("a does not preempt", 30, () -> !a.holds(WEB) && !a.holds(MAIL));
 
-    assertThat(pair.order(a, UNDRAIN).result()).isEqualTo("done");
+    assertThat(pair.order(a, UNDRAIN).result()).isEqualTo(MoveResult.DONE);
     assertThat(a.holds(WEB) && a.holds(MAIL)).isTrue();
-    assertThat(pair.order(a, UNDRAIN).result()).isEqualTo("refused");
+    assertThat(pair.order(a, UNDRAIN).result()).isEqualTo(MoveResult.REFUSED);
 
     pair.pass(1);
-    assertThat(pair.order(a, WITHOUT_WAITING).result()).isEqualTo("begun");
+    assertThat(pair.order(a, WITHOUT_WAITING).result()).isEqualTo(MoveResult.BEGUN);
     pair.await("b to have both", () -> b.holds(WEB) && b.holds(MAIL));
   }
 
   @RepeatedTest(3)
   void aDryRunOfTheWayBackIsJudgedLikeTheOrder(RepetitionInfo seed) {
     var pair = new ScriptedPair(seed.getCurrentRepetition(), both(150), both(100)).start();
-    assertThat(pair.order(pair.a, DRAIN).result()).isEqualTo("done");
+    assertThat(pair.order(pair.a, DRAIN).result()).isEqualTo(MoveResult.DONE);
     pair.connect(pair.b, 4);
     var dryRun = new DirectorOrder(true, false, true, true);
-    assertThat(pair.order(pair.a, dryRun).result()).isEqualTo("possible");
+    assertThat(pair.order(pair.a, dryRun).result()).isEqualTo(MoveResult.POSSIBLE);
 
     pair.a.reload(ScriptedPair.setup(both(150).replace("10.98.0.12", "10.98.0.13")));
     pair.pass(5);
@@ -88,7 +90,7 @@ class DirectorDrainTest {
     assertThat(refused).isEqualTo(pair.order(pair.a, UNDRAIN));
 
     DirectorAnswer forced = pair.order(pair.a, new DirectorOrder(true, true, true, true));
-    assertThat(forced.result()).isEqualTo("possible");
+    assertThat(forced.result()).isEqualTo(MoveResult.POSSIBLE);
     assertThat(forced.connections()).contains("10.98.0.12:80 is missing here");
     pair.stays("b keeps the address", 10, () -> !pair.a.holds(WEB));
   }
@@ -100,7 +102,7 @@ class DirectorDrainTest {
                 seed.getCurrentRepetition(), SERVICE + web(150, ""), SERVICE + web(100, ""))
             .start();
     DirectorAnswer alone = pair.order(pair.a, DRAIN);
-    assertThat(alone.result()).isEqualTo("refused");
+    assertThat(alone.result()).isEqualTo(MoveResult.REFUSED);
     assertThat(alone.moves().getFirst().reason())
         .contains("no other director is known here", "--force");
 

@@ -55,7 +55,7 @@ class DrainedServerTest {
   }
 
   private static String state(Machine on) {
-    return Objects.requireNonNull(view(on).drain(KEY, FIRST)).state();
+    return Objects.requireNonNull(view(on).drain(KEY, FIRST)).state().word();
   }
 
   private static ServerWaitAnswer ask(ScriptedPair pair, Machine on, ServerWait.Until until) {

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.announce.RouteClass;
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.testing.ProblemLifecycle;
@@ -197,9 +198,9 @@ class FitnessTest {
   @Test
   void forceOverrides() {
     ScriptedPair pair = withOldFile("");
-    assertThat(pair.order(pair.b, DRAIN).result()).isEqualTo("refused");
+    assertThat(pair.order(pair.b, DRAIN).result()).isEqualTo(MoveResult.REFUSED);
     assertThat(pair.order(pair.b, new DirectorOrder(false, true, true, false)).result())
-        .isEqualTo("done");
+        .isEqualTo(MoveResult.DONE);
     pair.stays("a keeps the address", 20, () -> pair.a.holds(WEB));
   }
 

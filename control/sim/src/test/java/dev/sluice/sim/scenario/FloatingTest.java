@@ -13,6 +13,7 @@ import static dev.sluice.sim.scenario.ScriptedPair.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.vrrp.VrrpState;
@@ -181,7 +182,7 @@ class FloatingTest {
   void anUndrainIsRefusedWithoutThePermission() {
     startBoth(BLOCK + SYNC + SERVICE);
     assertThat(pair.order(pair.a, new DirectorOrder(false, false, true, false, "me")).result())
-        .isEqualTo("done");
+        .isEqualTo(MoveResult.DONE);
     pair.provider().refuse(pair.a, DENIED, READ, CHECK, TAKE);
     servedFor(40);
     assertThat(pair.order(pair.a, new DirectorOrder(true, false, true, false, "me")).reason())

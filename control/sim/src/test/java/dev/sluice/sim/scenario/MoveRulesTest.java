@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.announce.RouteClass;
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.config.model.service.VirtualServer;
@@ -91,26 +92,26 @@ class MoveRulesTest {
     start(SYNC + service(80, 11, 12) + web(150, ""), SYNC + service(80, 11, 13) + web(100, ""));
     assertThat(switchOver(pair.a).reason()).contains("10.98.0.12:80 is missing there");
     pair.b.reload(setup(SYNC + service(80, 11, 12) + web(100, "")));
-    assertThat(switchOver(pair.a).result()).isEqualTo("done");
+    assertThat(switchOver(pair.a).result()).isEqualTo(MoveResult.DONE);
   }
 
   @Test
   void onlyASwitchoverGoesBackToADirectorOnStandby() {
     start(ONE + web(150, ""), ONE + web(100, ""));
-    assertThat(switchOver(pair.a).result()).isEqualTo("done");
+    assertThat(switchOver(pair.a).result()).isEqualTo(MoveResult.DONE);
     pair.pass(10);
-    assertThat(pair.order(pair.b, DRAIN).result()).isEqualTo("refused");
-    assertThat(switchOver(pair.b).result()).isEqualTo("done");
+    assertThat(pair.order(pair.b, DRAIN).result()).isEqualTo(MoveResult.REFUSED);
+    assertThat(switchOver(pair.b).result()).isEqualTo(MoveResult.DONE);
   }
 
   @Test
   void anUndrainNeedsAServiceThatWasAddedMeanwhile() {
     start(ONE + ANNOUNCE, ONE + ANNOUNCE);
-    assertThat(pair.order(pair.a, DRAIN).result()).isEqualTo("done");
+    assertThat(pair.order(pair.a, DRAIN).result()).isEqualTo(MoveResult.DONE);
     pair.b.reload(setup(TWO + ANNOUNCE));
     assertThat(pair.order(pair.a, UNDRAIN).reason()).contains("has no service 10.98.0.100:443");
     pair.a.reload(setup(TWO + ANNOUNCE));
-    assertThat(pair.order(pair.a, UNDRAIN).result()).isEqualTo("done");
+    assertThat(pair.order(pair.a, UNDRAIN).result()).isEqualTo(MoveResult.DONE);
   }
 
   @Test
@@ -159,9 +160,9 @@ class MoveRulesTest {
     start(proxy(150), proxy(100));
     nginx(pair.b, -100);
     assertThat(switchOver(pair.a).reason()).contains("shows that nginx is down there");
-    assertThat(pair.order(pair.a, DRAIN).result()).isEqualTo("refused");
+    assertThat(pair.order(pair.a, DRAIN).result()).isEqualTo(MoveResult.REFUSED);
     nginx(pair.a, -100);
-    assertThat(switchOver(pair.a).result()).isEqualTo("done");
+    assertThat(switchOver(pair.a).result()).isEqualTo(MoveResult.DONE);
     staysWith(pair.b);
   }
 
@@ -181,7 +182,8 @@ class MoveRulesTest {
     return Objects.requireNonNull(Objects.requireNonNull(on.view()).site())
         .sites()
         .getFirst()
-        .state();
+        .state()
+        .word();
   }
 
   @Test
@@ -189,7 +191,7 @@ class MoveRulesTest {
     start(proxy(150), proxy(100));
     pair.b.term("web", new MachineEvent.TermSet(EffectivePriority.Source.SCRIPT, "disk", -20));
     pair.pass(2);
-    assertThat(switchOver(pair.a).result()).isEqualTo("done");
+    assertThat(switchOver(pair.a).result()).isEqualTo(MoveResult.DONE);
     staysWith(pair.b);
   }
 
@@ -197,7 +199,7 @@ class MoveRulesTest {
   void aDirectorOnStandbyRelievesAMasterWhoseProgramIsDown() {
     startALate(proxy(150), proxy(150));
     pair.pass(20);
-    assertThat(pair.order(pair.b, DRAIN).result()).isEqualTo("done");
+    assertThat(pair.order(pair.b, DRAIN).result()).isEqualTo(MoveResult.DONE);
     nginx(pair.b, -100);
     nginx(pair.a, -100);
     staysWith(pair.a);

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.director.port.Order;
@@ -69,7 +70,7 @@ class PlannedWorkTest {
     assertThat(pair.holders(MAIL)).containsExactly(pair.a);
 
     pair.b.reload(ScriptedPair.setup(B.replace(".100/24", twoAddresses) + services));
-    assertThat(switchOver(pair, () -> {}).result()).isEqualTo("done");
+    assertThat(switchOver(pair, () -> {}).result()).isEqualTo(MoveResult.DONE);
     assertThat(pair.holders(MAIL)).containsExactly(pair.b);
   }
 
@@ -79,7 +80,7 @@ class PlannedWorkTest {
     String twoAddresses = ".100/24\n10.98.0.101/24";
     var pair =
         new ScriptedPair(1, A + SERVICE, B.replace(".100/24", twoAddresses) + services).start();
-    assertThat(switchOver(pair, () -> {}).result()).isEqualTo("done");
+    assertThat(switchOver(pair, () -> {}).result()).isEqualTo(MoveResult.DONE);
 
     String reason = "this director lacks the address of 10.98.0.101:80/tcp in virtual_ipaddress";
     var undrain = new DirectorOrder(true, false, true, false);
@@ -89,7 +90,7 @@ class PlannedWorkTest {
     assertThat(pair.holders(MAIL)).containsExactly(pair.b);
 
     pair.a.reload(ScriptedPair.setup(A.replace(".100/24", twoAddresses) + services));
-    assertThat(pair.order(pair.a, undrain).result()).isEqualTo("done");
+    assertThat(pair.order(pair.a, undrain).result()).isEqualTo(MoveResult.DONE);
     pair.await("a to have both", () -> pair.holders(MAIL).equals(List.of(pair.a)));
   }
 
@@ -104,7 +105,7 @@ class PlannedWorkTest {
               pair.millis(50 * seed.getCurrentRepetition());
               pair.a.reload(ScriptedPair.setup(A.replace("web", "www") + SERVICE));
             });
-    assertThat(answer.result()).as(answer.reason()).isEqualTo("done");
+    assertThat(answer.result()).as(answer.reason()).isEqualTo(MoveResult.DONE);
     assertThat(answer.instances()).containsExactly("www");
     pair.stays("b keeps the address", 30, () -> pair.holders(WEB).equals(List.of(pair.b)));
   }

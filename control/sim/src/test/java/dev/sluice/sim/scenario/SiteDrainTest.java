@@ -6,6 +6,7 @@ import static dev.sluice.sim.scenario.ScriptedPair.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
 import dev.sluice.api.problem.Problem;
@@ -62,7 +63,7 @@ class SiteDrainTest {
                 SYNC + SOUTH + SERVICE)
             .start();
     pair.connect(pair.a, 3);
-    assertThat(pair.order(pair.b, drain(true)).result()).isEqualTo("done");
+    assertThat(pair.order(pair.b, drain(true)).result()).isEqualTo(MoveResult.DONE);
     for (int i = 0; i < 3; i++) {
       pair.stays("b waits", 40, () -> !view(pair.b).awaitedSite("north").done());
       pair.assertConnectionsGoOn(pair.a);
@@ -91,7 +92,7 @@ class SiteDrainTest {
     pair.pass(5);
     assertThat(view(pair.a).problems()).isEmpty();
     assertThat(view(pair.b).problems()).isEmpty();
-    assertThat(pair.order(pair.a, drain(false)).result()).isEqualTo("done");
+    assertThat(pair.order(pair.a, drain(false)).result()).isEqualTo(MoveResult.DONE);
   }
 
   @RepeatedTest(5)
@@ -109,7 +110,7 @@ class SiteDrainTest {
   @RepeatedTest(5)
   void undrainNamesTheServerWhoseConnectionsBreak(RepetitionInfo seed) {
     ScriptedPair pair = anycast(seed);
-    assertThat(pair.order(pair.a, drain(false)).result()).isEqualTo("done");
+    assertThat(pair.order(pair.a, drain(false)).result()).isEqualTo(MoveResult.DONE);
     pair.a.reload(
         ScriptedPair.setup(NORTH + SYNC + ANNOUNCE + SERVICE.replace("10.98.0.12", "10.98.0.13")));
     pair.pass(2);
@@ -128,7 +129,7 @@ class SiteDrainTest {
     pair.pass(10);
     pair.connect(pair.a, 3);
     pair.pass(2);
-    assertThat(pair.order(pair.a, drain(false)).result()).isEqualTo("refused");
+    assertThat(pair.order(pair.a, drain(false)).result()).isEqualTo(MoveResult.REFUSED);
     assertThat(pair.order(pair.a, drain(true)).connections())
         .contains("of 3 connections", "will break");
     assertThat(pair.broken(pair.b)).isEqualTo(3);
@@ -137,7 +138,7 @@ class SiteDrainTest {
   @RepeatedTest(5)
   void undrainNamesTheDirectorWhoseConnectionsAreUnknown(RepetitionInfo seed) {
     ScriptedPair pair = anycast(seed);
-    assertThat(pair.order(pair.a, drain(false)).result()).isEqualTo("done");
+    assertThat(pair.order(pair.a, drain(false)).result()).isEqualTo(MoveResult.DONE);
     pair.connected = false;
     pair.pass(10);
     pair.connect(pair.b, 3);

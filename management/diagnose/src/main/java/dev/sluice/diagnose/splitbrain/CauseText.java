@@ -1,5 +1,6 @@
 package dev.sluice.diagnose.splitbrain;
 
+import dev.sluice.api.status.SymptomKind;
 import dev.sluice.diagnose.firewall.DroppingChain;
 import dev.sluice.director.event.Explanation;
 import dev.sluice.linux.Addresses;
@@ -65,7 +66,7 @@ final class CauseText {
   }
 
   private Explanation explain(String fact, String likely, String proof, String remedy) {
-    return new Explanation("address_taken", vip, fact, likely, proof, remedy);
+    return new Explanation(SymptomKind.ADDRESS_TAKEN, vip, fact, likely, proof, remedy);
   }
 
   private Explanation notSent(Cause.NotSent c) {

@@ -6,6 +6,7 @@ import static dev.sluice.diagnose.symptom.SymptomText.text;
 import static dev.sluice.diagnose.symptom.SymptomText.vip;
 import static dev.sluice.diagnose.symptom.SymptomText.whose;
 
+import dev.sluice.api.status.SymptomKind;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.director.event.Explanation;
 import dev.sluice.lvs.Permanent;
@@ -36,7 +37,9 @@ final class DirectRoutingText {
 
   /** Silence speaks of the virtual address only where the server's own one answers. */
   private static Explanation silent(NamedScope scope, String fact, NetworkContext scene) {
-    return scene.down() ? SymptomText.down("unanswered", scope, fact) : withoutAddress(scope, fact);
+    return scene.down()
+        ? SymptomText.down(SymptomKind.UNANSWERED, scope, fact)
+        : withoutAddress(scope, fact);
   }
 
   /**
@@ -147,6 +150,6 @@ final class DirectRoutingText {
   private static Explanation explained(
       NamedScope scope, String fact, String likely, String proof, String remedy, String otherwise) {
     return new Explanation(
-        "unanswered", SymptomText.service(scope), fact, likely, proof, remedy, otherwise);
+        SymptomKind.UNANSWERED, SymptomText.service(scope), fact, likely, proof, remedy, otherwise);
   }
 }

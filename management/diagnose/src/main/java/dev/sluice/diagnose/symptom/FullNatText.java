@@ -4,6 +4,7 @@ import static dev.sluice.diagnose.symptom.SymptomText.on;
 import static dev.sluice.diagnose.symptom.SymptomText.port;
 import static dev.sluice.diagnose.symptom.SymptomText.whose;
 
+import dev.sluice.api.status.SymptomKind;
 import dev.sluice.config.PortRange;
 import dev.sluice.director.event.Explanation;
 import dev.sluice.lvs.symptom.Symptom;
@@ -15,7 +16,7 @@ final class FullNatText {
   static Explanation unanswered(NamedScope scope, String fact) {
     String ip = SymptomText.ip(scope);
     return new Explanation(
-        "unanswered",
+        SymptomKind.UNANSWERED,
         SymptomText.service(scope),
         fact + ", and no answer came back to this director",
         whose(scope)
@@ -33,7 +34,7 @@ final class FullNatText {
 
   static Explanation noPort(Symptom.NoPort s, NamedScope scope, String fact) {
     return new Explanation(
-        "no_port",
+        SymptomKind.NO_PORT,
         SymptomText.service(scope),
         fact
             + ", and this director dropped "

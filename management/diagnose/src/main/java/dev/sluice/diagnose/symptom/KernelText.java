@@ -1,5 +1,6 @@
 package dev.sluice.diagnose.symptom;
 
+import dev.sluice.api.status.SymptomKind;
 import dev.sluice.diagnose.firewall.ClosedChain;
 import dev.sluice.diagnose.firewall.FirewallRule;
 import dev.sluice.director.event.Explanation;
@@ -22,7 +23,7 @@ final class KernelText {
     String listeners = SymptomText.listeners(scope);
     if (!(reply instanceof ProbeResult.Here(boolean listens, var closed, var diverted))) {
       return new Explanation(
-          "unanswered",
+          SymptomKind.UNANSWERED,
           service,
           fact,
           "the program on port "
@@ -36,7 +37,7 @@ final class KernelText {
     }
     if (!listens) {
       return new Explanation(
-          "unanswered",
+          SymptomKind.UNANSWERED,
           service,
           fact,
           "the server is this machine, and no program listens on its port " + port,
@@ -45,7 +46,7 @@ final class KernelText {
     }
     if (closed.isEmpty()) {
       return new Explanation(
-          "unanswered",
+          SymptomKind.UNANSWERED,
           service,
           fact,
           "the program that listens on port " + port + " of this machine accepts no connections",
@@ -53,7 +54,7 @@ final class KernelText {
           restartIfFull(listeners));
     }
     return new Explanation(
-        "unanswered",
+        SymptomKind.UNANSWERED,
         service,
         fact,
         "this machine's own firewall drops packets for port "
@@ -83,7 +84,7 @@ final class KernelText {
       NamedScope scope, String fact, FirewallRule rule, List<ClosedChain> closed) {
     String receiver = rule.receiver().isEmpty() ? "another port" : rule.receiver();
     return new Explanation(
-        "unanswered",
+        SymptomKind.UNANSWERED,
         SymptomText.service(scope),
         fact,
         "the firewall here sends packets for port "
@@ -98,7 +99,7 @@ final class KernelText {
   }
 
   /** Explains packets that an IPsec policy has to encrypt. For the firewall these come from lo. */
-  static Explanation ipsec(String kind, NamedScope scope, String fact, NetworkContext scene) {
+  static Explanation ipsec(SymptomKind kind, NamedScope scope, String fact, NetworkContext scene) {
     InetAddress end = scene.encrypted();
     String to = SymptomText.text(end);
     List<ClosedChain> closed =

@@ -1,5 +1,6 @@
 package dev.sluice.diagnose.symptom;
 
+import dev.sluice.api.status.SymptomKind;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.director.event.Explanation;
 import dev.sluice.director.plan.NameLookup;
@@ -48,16 +49,16 @@ public final class SymptomText {
     boolean nat = scope.method() == ForwardingMethod.NAT;
     String closed = scene.closed();
     if (scope.method().translates() && closed != null) {
-      return closed("unanswered", scope, fact, closed);
+      return closed(SymptomKind.UNANSWERED, scope, fact, closed);
     }
     if (scene.encrypted() != null) {
-      return KernelText.ipsec("unanswered", scope, fact, scene);
+      return KernelText.ipsec(SymptomKind.UNANSWERED, scope, fact, scene);
     }
     // Packets that never left this director say nothing about a server.
     DropVerdict.Fault fault = dropped == null ? null : dropped.fault();
     if (dropped != null && fault != null) {
       return new Explanation(
-          "unanswered",
+          SymptomKind.UNANSWERED,
           service(scope),
           fact + ", and this director drops packets (" + dropped.label() + ")",
           fault.cause(),
@@ -65,7 +66,7 @@ public final class SymptomText {
           fault.remedy());
     }
     if (scene.down() && scope.method().translates()) {
-      return down("unanswered", scope, fact);
+      return down(SymptomKind.UNANSWERED, scope, fact);
     }
     if (nat) {
       return unansweredNat(s, scope, fact, scene);
@@ -74,12 +75,12 @@ public final class SymptomText {
       return FullNatText.unanswered(scope, fact);
     }
     return scope.method() == ForwardingMethod.DR && scene.router() != null
-        ? routed("unanswered", scope, fact, scene.router())
+        ? routed(SymptomKind.UNANSWERED, scope, fact, scene.router())
         : DirectRoutingText.unanswered(scope, fact, scene);
   }
 
   /** Explains servers whose checks fail: that comes before any guess at routes and addresses. */
-  static Explanation down(String kind, NamedScope scope, String fact) {
+  static Explanation down(SymptomKind kind, NamedScope scope, String fact) {
     return new Explanation(
         kind,
         service(scope),
@@ -91,7 +92,8 @@ public final class SymptomText {
   }
 
   /** Explains answers of NAT's servers that this machine itself drops. */
-  private static Explanation closed(String kind, NamedScope scope, String fact, String setting) {
+  private static Explanation closed(
+      SymptomKind kind, NamedScope scope, String fact, String setting) {
     return new Explanation(
         kind,
         service(scope),
@@ -106,7 +108,7 @@ public final class SymptomText {
     if (!s.silent() && scope.all()) {
       // The routes work, and no server does worse than another or fails its checks.
       return new Explanation(
-          "unanswered",
+          SymptomKind.UNANSWERED,
           service(scope),
           fact + ", while older ones go on",
           "a firewall or a limit on the way drops new connections, or this is a SYN flood;"
@@ -118,7 +120,7 @@ public final class SymptomText {
     }
     if (!s.silent()) {
       return new Explanation(
-          "unanswered",
+          SymptomKind.UNANSWERED,
           service(scope),
           fact + ", while older ones go on",
           whose(scope)
@@ -137,7 +139,7 @@ public final class SymptomText {
     String ip = ip(scope) + " route";
     if (waiting != null && scope.servers().stream().anyMatch(r -> r.address().equals(waiting))) {
       return new Explanation(
-          "unanswered",
+          SymptomKind.UNANSWERED,
           service(scope),
           lost,
           scope.names().hostLabel(scope.service(), waiting)
@@ -149,7 +151,7 @@ public final class SymptomText {
     }
     if (waiting != null && scene.neighbours()) {
       return new Explanation(
-          "unanswered",
+          SymptomKind.UNANSWERED,
           service(scope),
           lost,
           whose(scope)
@@ -162,7 +164,7 @@ public final class SymptomText {
               + addVip(scope, false));
     }
     return new Explanation(
-        "unanswered",
+        SymptomKind.UNANSWERED,
         service(scope),
         lost,
         whose(scope)
@@ -183,14 +185,14 @@ public final class SymptomText {
     String fact = fact(s.tried(), scope, "never completed");
     String closed = scene.closed();
     if (scope.method().translates() && closed != null && !scene.here()) {
-      return closed("unfinished", scope, fact, closed);
+      return closed(SymptomKind.UNFINISHED, scope, fact, closed);
     }
     if (scene.encrypted() != null) {
-      return KernelText.ipsec("unfinished", scope, fact, scene);
+      return KernelText.ipsec(SymptomKind.UNFINISHED, scope, fact, scene);
     }
     String client = text(scene.client());
     return new Explanation(
-        "unfinished",
+        SymptomKind.UNFINISHED,
         service(scope),
         fact + ", although the servers answer through this director",
         "the answers are lost between this director and the clients, by a firewall or"
@@ -209,10 +211,10 @@ public final class SymptomText {
   private static Explanation refused(Symptom.Refused s, NamedScope scope, NetworkContext scene) {
     String fact = fact(s.tried(), scope, "refused");
     if (scene.down()) {
-      return down("refused", scope, fact);
+      return down(SymptomKind.REFUSED, scope, fact);
     }
     return new Explanation(
-        "refused",
+        SymptomKind.REFUSED,
         service(scope),
         fact,
         "nothing listens on port "
@@ -238,11 +240,11 @@ public final class SymptomText {
             + " packets"
             + "; it gets no clients while that is so";
     if (scope.method() == ForwardingMethod.DR && scene.router() != null) {
-      return routed("returning", scope, fact, scene.router());
+      return routed(SymptomKind.RETURNING, scope, fact, scene.router());
     }
     boolean tunnel = scope.method() == ForwardingMethod.TUN;
     return new Explanation(
-        "returning",
+        SymptomKind.RETURNING,
         service(scope),
         fact,
         server
@@ -259,7 +261,7 @@ public final class SymptomText {
 
   private static Explanation behindRouter(Symptom.BehindRouter s, NamedScope scope) {
     return routed(
-        "behind_router",
+        SymptomKind.BEHIND_ROUTER,
         scope,
         scope.host() + " is not on this machine's link, but behind the router " + text(s.router()),
         s.router());
@@ -267,7 +269,7 @@ public final class SymptomText {
 
   /** Explains direct routing over a router. */
   private static Explanation routed(
-      String kind, NamedScope scope, String fact, InetAddress router) {
+      SymptomKind kind, NamedScope scope, String fact, InetAddress router) {
     String server = server(scope);
     return new Explanation(
         kind,
@@ -315,7 +317,7 @@ public final class SymptomText {
               + ServerRemedy.addVip(host == null ? "SERVER" : who, vip);
     }
     return new Explanation(
-        "address_taken",
+        SymptomKind.ADDRESS_TAKEN,
         vip,
         s.mac()
             + (host == null ? "" : " (" + who + ")")

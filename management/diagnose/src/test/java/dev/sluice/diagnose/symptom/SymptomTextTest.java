@@ -2,6 +2,7 @@ package dev.sluice.diagnose.symptom;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.status.SymptomKind;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
@@ -45,7 +46,7 @@ class SymptomTextTest {
     assertThat(explain(sign, scene))
         .isEqualTo(
             new Explanation(
-                "unanswered",
+                SymptomKind.UNANSWERED,
                 "192.0.2.1:80/tcp",
                 "8 of 8 connections in the last 9 s were never completed, and no answer came back"
                     + " through this director",
@@ -246,7 +247,8 @@ class SymptomTextTest {
                   ip("10.0.0.1"), ip("10.0.0.2"), null, false, "net.ipv4.ip_forward"))) {
         Explanation e = explain(sign, scene);
         assertThat(e.remedy()).as("read at night").hasSizeLessThan(300);
-        assertThat(List.of(e.kind(), e.subject(), e.fact(), e.likely(), e.proof(), e.remedy()))
+        assertThat(
+                List.of(e.kind().word(), e.subject(), e.fact(), e.likely(), e.proof(), e.remedy()))
             .as(sign.toString())
             .allSatisfy(
                 part -> assertThat(part).isNotBlank().doesNotContain("null", "/10.", ": ;"));

@@ -5,10 +5,12 @@ import dev.sluice.api.Api;
 import dev.sluice.api.Failure;
 import dev.sluice.api.LongText;
 import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.api.event.EventList;
 import dev.sluice.api.event.EventQuestion;
 import dev.sluice.api.ipvs.IpvsTable;
 import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
@@ -84,15 +86,15 @@ record Answers(DaemonApi daemon) {
     Answer answer = ask(command);
     return switch (answer.value()) {
       case ReloadAnswer result ->
-          result.inForce() || result.result().equals("possible")
+          result.inForce() || result.result() == ReloadOutcome.POSSIBLE
               ? record(result, result.generation(), reply)
               : new Refusal(CONFLICT, String.valueOf(result.reason()));
       case SwitchoverAnswer result ->
-          result.result().equals("refused") || result.result().equals("nobody")
+          result.result() == MoveResult.REFUSED || result.result() == MoveResult.NOBODY
               ? new Refusal(CONFLICT, String.valueOf(result.reason()))
               : record(result, reply);
       case DirectorAnswer result ->
-          result.result().equals("refused") || result.result().equals("nobody")
+          result.result() == MoveResult.REFUSED || result.result() == MoveResult.NOBODY
               ? new Refusal(CONFLICT, obstacles(result))
               : record(result, reply);
       case ServiceChangesAnswer result -> changed(result, reply);
@@ -201,7 +203,8 @@ record Answers(DaemonApi daemon) {
       return failure(answer);
     }
     reply.begin(200, Reply.JSON);
-    page.write("services", report.services(), s -> state == null || state.equals(s.state()), reply);
+    page.write(
+        "services", report.services(), s -> state == null || state.equals(s.state().word()), reply);
     return null;
   }
 

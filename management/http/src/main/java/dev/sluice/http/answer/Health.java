@@ -1,9 +1,11 @@
 package dev.sluice.http.answer;
 
 import dev.sluice.api.status.AnnounceReport;
+import dev.sluice.api.status.InstanceState;
 import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.VrrpReport;
 import dev.sluice.api.why.WhyService;
 import dev.sluice.http.access.Refusal;
 import dev.sluice.linux.Addresses;
@@ -17,10 +19,8 @@ import org.jspecify.annotations.Nullable;
  * in front, wants to know.
  */
 final class Health {
-  private static final Set<String> UP = Set.of("up", "degraded");
-
-  /** The classes of an announced address whose clients are wanted here. */
-  private static final Set<String> WANTED = Set.of("up", "backup");
+  private static final Set<ServiceCondition> UP =
+      Set.of(ServiceCondition.UP, ServiceCondition.DEGRADED);
 
   private static final Set<String> PARAMETERS = Set.of("address", "service");
 
@@ -40,18 +40,18 @@ final class Health {
     }
     List<AnnounceReport.Address> announced =
         report.announce() == null ? List.of() : report.announce().addresses();
-    boolean wanted = announced.stream().anyMatch(a -> WANTED.contains(a.state()));
+    boolean wanted = announced.stream().anyMatch(a -> a.state().wantsClients());
     if (!wanted && !announced.isEmpty() && report.vrrp().isEmpty()) {
       return "no address is announced as up or backup: " + announced.getFirst().reason();
     }
     if (!wanted
         && !report.vrrp().isEmpty()
-        && report.vrrp().stream().noneMatch(i -> i.state().equals("MASTER"))) {
-      StatusReport.Vrrp first = report.vrrp().getFirst();
+        && report.vrrp().stream().noneMatch(i -> i.state() == InstanceState.MASTER)) {
+      VrrpReport first = report.vrrp().getFirst();
       return "this director is not MASTER: "
           + first.name()
           + " is "
-          + first.state()
+          + first.state().word()
           + (first.faults().isEmpty() ? "" : ", " + String.join("; ", first.faults()))
           + (first.master() == null ? "" : ", and " + first.master() + " is MASTER");
     }
@@ -135,7 +135,7 @@ final class Health {
   private static boolean serves(StatusReport.Service service) {
     return service.healthHold() == null
         && !service.clientsStayAway()
-        && service.condition() != ServiceCondition.NEVER_REACHED;
+        && service.state() != ServiceCondition.NEVER_REACHED;
   }
 
   private static boolean isUpHere(StatusReport.Service service) {
@@ -144,7 +144,7 @@ final class Health {
 
   /** Why a service is not served. */
   private static String fault(StatusReport.Service service) {
-    String state = service.label() + " is " + service.state();
+    String state = service.label() + " is " + service.state().word();
     if (service.clientsStayAway()) {
       return state + ", and clients do not come to this director";
     }

@@ -3,12 +3,14 @@ package dev.sluice.http.answer;
 import static dev.sluice.http.answer.OpenApiDocument.map;
 
 import dev.sluice.api.Api;
+import dev.sluice.api.OpenEnum;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.SiteOrder;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.VrrpReport;
 import dev.sluice.api.token.SignIn;
 import java.lang.reflect.AnnotatedType;
 import java.lang.reflect.ParameterizedType;
@@ -68,8 +70,11 @@ final class OpenApiSchemas {
   }
 
   private static String name(Class<?> record) {
+    if (record == VrrpReport.class) {
+      return "Vrrp"; // the released name, which generated clients have
+    }
     Class<?> outer = record.getEnclosingClass();
-    return outer == null || outer == StatusReport.class
+    return outer == null || outer == StatusReport.class || outer == VrrpReport.class
         ? record.getSimpleName()
         : outer.getSimpleName() + record.getSimpleName();
   }
@@ -128,6 +133,8 @@ final class OpenApiSchemas {
       case ParameterizedType p ->
           map("type", "object", "additionalProperties", type(p.getActualTypeArguments()[1]));
       case Class<?> c when c.isRecord() -> schema(c);
+      // A later version may add words, so the description lists them.
+      case Class<?> c when OpenEnum.class.isAssignableFrom(c) -> map("type", "string");
       case Class<?> c when c.isEnum() ->
           map(
               "type",

@@ -174,7 +174,9 @@ public final class LogText {
                       : ": " + ObjectNames.label(p.subject().name(), p.subject().id())));
       case JournalEvent.SignSeen e -> say(Level.WARNING, e.sign().sentence());
       case JournalEvent.SignGone e ->
-          say(Level.INFO, e.sign().subject() + ": resolved: " + e.sign().kind().replace('_', ' '));
+          say(
+              Level.INFO,
+              e.sign().subject() + ": resolved: " + e.sign().kind().word().replace('_', ' '));
     };
   }
 

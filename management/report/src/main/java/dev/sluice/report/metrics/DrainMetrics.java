@@ -32,7 +32,7 @@ public final class DrainMetrics {
             "real_drain_state",
             "1 for the state of a server that is drained or in maintenance.");
     for (Server s : servers) {
-      states.add(1, "service", s.service(), "real", s.real(), "state", s.drain().state());
+      states.add(1, "service", s.service(), "real", s.real(), "state", s.drain().state().word());
     }
     var since = gauge(out, "real_drained_since_seconds", "When that was, in seconds since 1970.");
     for (Server s : servers) {

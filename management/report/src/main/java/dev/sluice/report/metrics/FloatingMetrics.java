@@ -1,14 +1,14 @@
 package dev.sluice.report.metrics;
 
+import dev.sluice.api.OpenEnum;
 import dev.sluice.api.status.FloatingReport;
+import dev.sluice.api.status.FloatingState;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Function;
 
 /** The metrics of floating addresses. */
 final class FloatingMetrics {
-  private static final List<String> STATES =
-      List.of("here", "elsewhere", "moving", "unassigned", "unknown");
 
   private FloatingMetrics() {}
 
@@ -22,8 +22,8 @@ final class FloatingMetrics {
             PrometheusText.Type.GAUGE,
             "1 for the state of the floating address.");
     for (FloatingReport a : addresses) {
-      for (String state : STATES) {
-        states.add(state.equals(a.state()) ? 1 : 0, "address", a.address(), "state", state);
+      for (FloatingState state : OpenEnum.known(FloatingState.class)) {
+        states.add(state == a.state() ? 1 : 0, "address", a.address(), "state", state.word());
       }
     }
     each(

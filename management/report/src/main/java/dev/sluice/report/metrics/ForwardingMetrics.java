@@ -1,6 +1,6 @@
 package dev.sluice.report.metrics;
 
-import dev.sluice.director.plan.Serving;
+import dev.sluice.api.status.Serving;
 import dev.sluice.report.status.ServiceSnapshot;
 import java.io.IOException;
 import java.lang.foreign.Arena;

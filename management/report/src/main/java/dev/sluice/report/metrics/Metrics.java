@@ -1,13 +1,23 @@
 package dev.sluice.report.metrics;
 
+import dev.sluice.api.OpenEnum;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Severity;
 import dev.sluice.api.status.AnnounceReport;
+import dev.sluice.api.status.CheckState;
+import dev.sluice.api.status.InstanceState;
 import dev.sluice.api.status.KubernetesReport;
+import dev.sluice.api.status.RouteState;
+import dev.sluice.api.status.ScriptResult;
+import dev.sluice.api.status.ServerCondition;
+import dev.sluice.api.status.SessionState;
 import dev.sluice.api.status.SiteReport;
+import dev.sluice.api.status.SiteRole;
 import dev.sluice.api.status.SourceReport;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.VrrpReport;
+import dev.sluice.api.status.WayState;
 import dev.sluice.check.CheckSnapshot;
 import dev.sluice.check.DurationHistogram;
 import dev.sluice.check.EngineLoad;
@@ -29,10 +39,7 @@ import java.util.stream.Collectors;
  * are read when asked for. No label ever has a client's address.
  */
 public final class Metrics {
-  private static final List<String> VRRP_STATES = List.of("INIT", "BACKUP", "MASTER", "FAULT");
-  private static final List<String> BFD_STATES = List.of("admin_down", "down", "init", "up");
-  private static final List<String> ANNOUNCE_STATES =
-      List.of("withdrawn", "last", "drain", "backup", "up");
+
   private static final String DROPPED = "dropped_";
 
   private final PrometheusText out;
@@ -58,7 +65,8 @@ public final class Metrics {
     var metrics = new Metrics(text);
     metrics.daemon(report);
     metrics.vrrp(report.vrrp());
-    metrics.scripts(report.scripts().stream().filter(s -> !s.result().equals("running")).toList());
+    metrics.scripts(
+        report.scripts().stream().filter(s -> s.result() != ScriptResult.RUNNING).toList());
     metrics.bfd(report);
     metrics.peers(report.peers());
     PeerMetrics.write(report, metrics.out);
@@ -118,19 +126,19 @@ public final class Metrics {
     }
   }
 
-  private void vrrp(List<StatusReport.Vrrp> instances) throws IOException {
+  private void vrrp(List<VrrpReport> instances) throws IOException {
     var states = gauge("vrrp_state", "1 for the state that the instance is in.");
-    for (StatusReport.Vrrp v : instances) {
-      for (String state : VRRP_STATES) {
-        states.add(state.equals(v.state()) ? 1 : 0, "instance", v.name(), "state", state);
+    for (VrrpReport v : instances) {
+      for (InstanceState state : OpenEnum.known(InstanceState.class)) {
+        states.add(state == v.state() ? 1 : 0, "instance", v.name(), "state", state.word());
       }
     }
     var priorities = gauge("vrrp_priority", "The effective priority.");
-    for (StatusReport.Vrrp v : instances) {
+    for (VrrpReport v : instances) {
       priorities.add(v.effectivePriority(), "instance", v.name());
     }
     var events = counter("vrrp_events", "Events of the VRRP instance, by type.");
-    for (StatusReport.Vrrp v : instances) {
+    for (VrrpReport v : instances) {
       for (Map.Entry<String, Long> e : v.counters().entrySet()) {
         events.add(e.getValue(), "instance", v.name(), "event", e.getKey());
       }
@@ -140,7 +148,7 @@ public final class Metrics {
   private void scripts(List<StatusReport.Script> scripts) throws IOException {
     var good = gauge("script_up", "1 if the vrrp_script is up.");
     for (StatusReport.Script s : scripts) {
-      good.add(s.result().equals("good") ? 1 : 0, "script", s.name());
+      good.add(s.result() == ScriptResult.GOOD ? 1 : 0, "script", s.name());
     }
     var flaps = counter("script_flaps", "Times that the vrrp_script went from up to down.");
     for (StatusReport.Script s : scripts) {
@@ -151,8 +159,8 @@ public final class Metrics {
   private void bfd(StatusReport report) throws IOException {
     var states = gauge("bfd_state", "1 for the state that the session is in.");
     for (StatusReport.Bfd b : report.bfd()) {
-      for (String state : BFD_STATES) {
-        states.add(state.equals(b.state()) ? 1 : 0, "session", b.name(), "state", state);
+      for (SessionState state : OpenEnum.known(SessionState.class)) {
+        states.add(state == b.state() ? 1 : 0, "session", b.name(), "state", state.word());
       }
     }
     var intervals =
@@ -192,8 +200,8 @@ public final class Metrics {
   private void announce(AnnounceReport report) throws IOException {
     var states = gauge("announce_state", "1 for the class that the address has, or withdrawn.");
     for (AnnounceReport.Address a : report.addresses()) {
-      for (String state : ANNOUNCE_STATES) {
-        states.add(state.equals(a.state()) ? 1 : 0, "address", a.address(), "state", state);
+      for (RouteState state : OpenEnum.known(RouteState.class).reversed()) {
+        states.add(state == a.state() ? 1 : 0, "address", a.address(), "state", state.word());
       }
     }
     var exports = gauge("announce_exports", "BGP sessions that export the address.");
@@ -221,7 +229,7 @@ public final class Metrics {
 
   private void site(SiteReport site) throws IOException {
     gauge("site_drained", "1 if this director's site is drained.")
-        .add(site.state().equals("drained") ? 1 : 0, "site", site.name());
+        .add(site.state() == SiteRole.DRAINED ? 1 : 0, "site", site.name());
     var healthy = gauge("site_address_healthy", "1 if the site accepts clients at the address.");
     for (SiteReport.Address a : site.addresses()) {
       healthy.add(a.healthy() ? 1 : 0, "site", site.name(), "address", a.address());
@@ -242,8 +250,8 @@ public final class Metrics {
   private void peers(List<StatusReport.Peer> peers) throws IOException {
     var inStep = gauge("sync_in_step", "1 if connections are in sync in this direction.");
     for (StatusReport.Peer p : peers) {
-      inStep.add(p.taking().state().equals("in_step") ? 1 : 0, "peer", p.address(), "way", "in");
-      inStep.add(p.giving().state().equals("in_step") ? 1 : 0, "peer", p.address(), "way", "out");
+      inStep.add(p.taking().state() == WayState.IN_STEP ? 1 : 0, "peer", p.address(), "way", "in");
+      inStep.add(p.giving().state() == WayState.IN_STEP ? 1 : 0, "peer", p.address(), "way", "out");
     }
     var lag = gauge("sync_lag_seconds", "Age of the receiver's copy; up to a second while idle.");
     for (StatusReport.Peer p : peers) {
@@ -356,7 +364,7 @@ public final class Metrics {
           labels
               .add("check", CheckLabels.keyword(c.last().checker()))
               .add("index", Integer.toString(i)),
-          alive(c.last().phase().word()),
+          CheckState.valueOf(c.last().phase().name()).isDown() ? 0 : 1,
           c.runs(),
           c.failed(),
           Math.round(c.history().downNanos(System.nanoTime()) / 1e6),
@@ -364,8 +372,8 @@ public final class Metrics {
     }
   }
 
-  private static int alive(String state) {
-    return state.equals("down") || state.equals("going_up") ? 0 : 1;
+  private static int alive(ServerCondition state) {
+    return state == ServerCondition.DOWN || state == ServerCondition.GOING_UP ? 0 : 1;
   }
 
   private void services(SampleTable rows) throws IOException {
@@ -433,7 +441,7 @@ public final class Metrics {
     for (StatusReport.Symptom s : signs) {
       String of = s.service() != null ? s.service() : s.vip() == null ? "" : s.vip();
       for (String real : s.reals().isEmpty() ? List.of("") : s.reals()) {
-        family.add(1, "kind", s.kind(), "service", of, "real", real);
+        family.add(1, "kind", s.kind().word(), "service", of, "real", real);
       }
     }
   }

@@ -1,7 +1,11 @@
 package dev.sluice.report.metrics;
 
+import dev.sluice.api.config.DriftState;
+import dev.sluice.api.status.InstanceState;
 import dev.sluice.api.status.PeerState;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.SyncState;
+import dev.sluice.api.status.VrrpReport;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -28,14 +32,14 @@ final class PeerMetrics {
     each(
         gauge(out, "peer_up", "0: the peer does not answer."),
         peers,
-        p -> p.sync().equals("down") ? 0 : 1);
+        p -> p.sync() == SyncState.DOWN ? 0 : 1);
     each(
         gauge(
             out,
             "peer_drifted_services",
             "Services that have differed from the peer's for a while."),
         peers,
-        p -> p.services().equals("unknown") ? null : p.drifted());
+        p -> p.services() == DriftState.UNKNOWN ? null : p.drifted());
     each(gauge(out, "peer_warnings", "The peer's own warnings."), peers, PeerState::troubleCount);
     var info = gauge(out, "peer_info", "Always 1; the peer's name and version are labels.");
     for (Map.Entry<String, PeerState> peer : peers.entrySet()) {
@@ -44,8 +48,8 @@ final class PeerMetrics {
       info.add(1, "peer", peer.getKey(), "name", name, "version", version);
     }
     var backups = gauge(out, "vrrp_backups", "On the MASTER: the peers that could take over.");
-    for (StatusReport.Vrrp instance : report.vrrp()) {
-      if (instance.state().equals("MASTER")) {
+    for (VrrpReport instance : report.vrrp()) {
+      if (instance.state() == InstanceState.MASTER) {
         long count =
             peers.values().stream().filter(p -> p.backupOf().contains(instance.name())).count();
         backups.add(count, "instance", instance.name());

@@ -3,6 +3,7 @@ package dev.sluice.report.status;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.api.status.SessionState;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.bfd.BfdCounter;
 import dev.sluice.bfd.BfdSnapshot;
@@ -30,7 +31,7 @@ final class BfdReports {
   private static StatusReport.Bfd session(BfdSnapshot.Session s, Map<Integer, String> heldPorts) {
     return new StatusReport.Bfd(
         s.party().name(),
-        StatusReports.word(s.state()),
+        SessionState.valueOf(s.state().name()),
         Addresses.text(s.party().peer()),
         s.since().truncatedTo(ChronoUnit.MILLIS).toString(),
         reason(s, heldPorts),

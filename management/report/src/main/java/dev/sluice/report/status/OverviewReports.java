@@ -2,9 +2,12 @@ package dev.sluice.report.status;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.Problems;
+import dev.sluice.api.status.InstanceState;
 import dev.sluice.api.status.Overview;
 import dev.sluice.api.status.PeerState;
+import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.VrrpReport;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.HostName;
@@ -116,7 +119,7 @@ public record OverviewReports(
     return directors;
   }
 
-  private static Overview.Instance instance(StatusReport.Vrrp v, List<String> excluded) {
+  private static Overview.Instance instance(VrrpReport v, List<String> excluded) {
     return new Overview.Instance(
         v.name(),
         v.vrid(),
@@ -171,7 +174,7 @@ public record OverviewReports(
     return new Overview.Instance(
         null,
         r.id(),
-        r.state().name(),
+        InstanceState.valueOf(r.state().name()),
         r.priority(),
         r.addresses().stream().map(Addresses::text).toList(),
         null,
@@ -187,9 +190,9 @@ public record OverviewReports(
     Long since = null;
     for (ServiceSnapshot.Real r : s.reals()) {
       up += r.weight() > 0 ? 1 : 0;
-      draining += r.state().equals("draining") || r.state().equals("maintenance") ? 1 : 0;
+      draining += r.state().isTakenOut() ? 1 : 0;
       active += r.counted().active();
-      unchecked &= r.state().equals("unchecked");
+      unchecked &= r.state() == ServerCondition.UNCHECKED;
       Long changed = r.sinceNanos();
       if (changed != null && (since == null || changed - since > 0)) {
         since = changed;
@@ -204,7 +207,7 @@ public record OverviewReports(
         s.mode(),
         s.state(),
         unchecked,
-        s.serving().word(),
+        s.serving(),
         up,
         s.reals().size(),
         draining,

@@ -5,6 +5,7 @@ import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.PeerState;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.WayState;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
@@ -47,7 +48,7 @@ public final class PeerReports {
     Duration behind = w.lag();
     String defect = w.defect();
     return new StatusReport.Way(
-        defect == null ? StatusReports.word(w.stage()) : "behind",
+        defect == null ? WayState.valueOf(w.stage().name()) : WayState.BEHIND,
         defect == null ? w.reason() : "the receiver " + defect,
         w.connections(),
         behind == null ? null : behind.toNanos() / 1e6,

@@ -1,6 +1,8 @@
 package dev.sluice.report.status;
 
+import dev.sluice.api.config.DriftState;
 import dev.sluice.api.status.PeerState;
+import dev.sluice.api.status.SyncState;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.cluster.Routers;
@@ -37,14 +39,16 @@ final class PeerStates {
     DirectorSummary summary = peer.summary();
     PeerReport report = summary == null ? null : summary.report();
     List<String> drifted = summary == null ? null : view.drifted(peer.address());
-    String sync = sync(peer);
+    SyncState sync = sync(peer);
     return new PeerState(
         peer.name(),
         report == null || report.version().isEmpty() ? null : report.version(),
         peer.site(),
         sync,
         text(peer, sync),
-        drifted == null ? "unknown" : drifted.isEmpty() ? "same" : "different",
+        drifted == null
+            ? DriftState.UNKNOWN
+            : drifted.isEmpty() ? DriftState.SAME : DriftState.DIFFERENT,
         drifted == null ? 0 : drifted.size(),
         report == null ? List.of() : report.trouble(),
         report == null || report.troubleCount() < 0 ? null : report.troubleCount(),
@@ -52,35 +56,37 @@ final class PeerStates {
         report == null ? List.of() : PeerProblems.in(report));
   }
 
-  private String sync(Peer peer) {
+  private SyncState sync(Peer peer) {
     Stage taking = peer.taking().stage();
     Stage giving = peer.giving().stage();
     if (!peer.tried()) {
-      return "connecting";
+      return SyncState.CONNECTING;
     }
     if (taking == Stage.APART || giving == Stage.APART) {
-      return isDown(peer) ? "down" : "one_way";
+      return isDown(peer) ? SyncState.DOWN : SyncState.ONE_WAY;
     }
     if (peer.taking().defect() != null || peer.giving().defect() != null) {
-      return "behind";
+      return SyncState.BEHIND;
     }
-    return taking == Stage.IN_STEP && giving == Stage.IN_STEP ? "in_sync" : "syncing";
+    return taking == Stage.IN_STEP && giving == Stage.IN_STEP
+        ? SyncState.IN_SYNC
+        : SyncState.SYNCING;
   }
 
-  private String text(Peer peer, String sync) {
+  private String text(Peer peer, SyncState sync) {
     return switch (sync) {
-      case "in_sync" -> "in sync";
-      case "behind" ->
+      case IN_SYNC -> "in sync";
+      case BEHIND ->
           peer.giving().defect() != null
               ? "not in sync: it " + peer.giving().defect()
               : "not in sync: this director " + peer.taking().defect();
-      case "down" -> down(peer);
-      case "one_way" ->
+      case DOWN -> down(peer);
+      case ONE_WAY ->
           "not in sync: "
               + (peer.taking().stage() == Stage.APART
                   ? peer.taking().reason()
                   : "it does not receive this director's connections");
-      default -> sync;
+      case CONNECTING, SYNCING, UNRECOGNIZED -> sync.word();
     };
   }
 

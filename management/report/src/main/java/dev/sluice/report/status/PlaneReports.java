@@ -1,5 +1,7 @@
 package dev.sluice.report.status;
 
+import dev.sluice.api.OpenEnum;
+import dev.sluice.api.status.PlaneType;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.lvs.Plane;
 import java.util.ArrayList;
@@ -27,7 +29,8 @@ final class PlaneReports {
       boolean failed,
       List<StatusReport.LocalPorts> localPorts) {
     if (plane == null) {
-      return new StatusReport.Plane("none", "none", false, List.of(), Map.of(), note, null, failed);
+      return new StatusReport.Plane(
+          PlaneType.NONE, "none", false, List.of(), Map.of(), note, null, failed, null, null, null);
     }
     Plane.Status status = plane.status();
     Plane.TableUse use = plane.tableUse();
@@ -36,7 +39,7 @@ final class PlaneReports {
       interfaces.add(new StatusReport.Interface(a.name(), a.index(), a.hook(), a.reason()));
     }
     return new StatusReport.Plane(
-        status.kind(),
+        OpenEnum.of(PlaneType.class, status.kind()),
         status.mode(),
         status.adopted(),
         interfaces,

@@ -1,12 +1,14 @@
 package dev.sluice.report.status;
 
 import dev.sluice.api.override.ServerDrain;
+import dev.sluice.api.status.ServerCondition;
+import dev.sluice.api.status.ServiceCondition;
+import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.check.CheckId;
 import dev.sluice.check.CheckSnapshot;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.catalog.BfdChecks;
-import dev.sluice.director.plan.Serving;
 import dev.sluice.director.readiness.Hold;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
@@ -27,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param service the pool's own, or an entry of its group
  * @param places of the pool's servers, in their order
  * @param seen addresses of this machine that servers with full NAT see
- * @param unreached the state where no packet is for it; null: some are
+ * @param reached whether any packet is for it
  * @param unforwarded why this director cannot forward it; null: it can
  * @param hold what keeps {@code /healthz} from counting it; null: nothing does
  */
@@ -36,7 +38,7 @@ record PoolSnapshot(
     VirtualServer.Key service,
     Plane.@Nullable ServiceCounters counted,
     List<Place> places,
-    @Nullable String unreached,
+    boolean reached,
     Serving serving,
     @Nullable String unforwarded,
     @Nullable Hold hold,
@@ -70,7 +72,7 @@ record PoolSnapshot(
       reals.add(
           new ServiceSnapshot.Real(
               place.key,
-              real.state().word(),
+              ServerCondition.valueOf(real.state().name()),
               place.silent || place.paused != null || place.returning ? 0 : real.weight(),
               real.configuredWeight(),
               own.of(place.key),
@@ -91,7 +93,7 @@ record PoolSnapshot(
         service,
         config.scheduling().scheduler(),
         config.forwarding().method().keyword(),
-        unreached == null ? status.state().word() : unreached,
+        reached ? ServiceCondition.valueOf(status.state().name()) : ServiceCondition.NEVER_REACHED,
         status.quorumUp(),
         status.quorum(),
         status.sorry(),

@@ -1,8 +1,8 @@
 package dev.sluice.report.status;
 
 import dev.sluice.api.status.Overview;
+import dev.sluice.api.status.Serving;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.plan.Serving;
 import dev.sluice.lvs.Plane;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,5 +1,6 @@
 package dev.sluice.report.status;
 
+import dev.sluice.api.status.CheckState;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.check.CheckHistory;
 import dev.sluice.check.CheckOutcome;
@@ -42,7 +43,7 @@ final class ServiceReports {
         s.counted().inBytes(),
         reals,
         s.byHand(),
-        s.serving().word(),
+        s.serving(),
         s.persistence().timeoutSeconds(),
         s.persistence().clientPrefix(),
         s.counted().outPackets(),
@@ -150,7 +151,7 @@ final class ServiceReports {
     return new StatusReport.CheckDetail(
         CheckLabels.keyword(last.checker()),
         CheckLabels.text(last.checker()),
-        last.phase().word(),
+        CheckState.valueOf(last.phase().name()),
         outcome != null && outcome.passed(),
         last.evidence(),
         Math.round(last.durationNanos() / 1e3) / 1e3,

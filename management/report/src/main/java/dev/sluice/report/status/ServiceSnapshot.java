@@ -1,9 +1,11 @@
 package dev.sluice.report.status;
 
 import dev.sluice.api.override.ServerDrain;
+import dev.sluice.api.status.ServerCondition;
+import dev.sluice.api.status.ServiceCondition;
+import dev.sluice.api.status.Serving;
 import dev.sluice.check.CheckSnapshot;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.plan.Serving;
 import dev.sluice.director.readiness.Hold;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
@@ -19,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  * A service at one moment, not yet in words: the metrics need none of them.
  *
  * @param key of its packets
- * @param state as the status has it
  * @param quorate whether it has its quorum; by a firewall mark that nothing makes here, too
  * @param sorry null: none configured
  * @param failsOpen whether {@code fail_open} sends clients to servers that are down
@@ -36,7 +37,7 @@ public record ServiceSnapshot(
     VirtualServer.Key key,
     String scheduler,
     String mode,
-    String state,
+    ServiceCondition state,
     boolean quorate,
     int quorum,
     @Nullable RealKey sorry,
@@ -58,7 +59,6 @@ public record ServiceSnapshot(
    * A real server, also a dead one.
    *
    * @param place where packets of this service reach it
-   * @param state as the status has it
    * @param weight in effect now
    * @param sinceNanos of its state, on the scale of {@link System#nanoTime}; null: not known
    * @param unusable why no packet can reach it, whatever its checks say; null: they can
@@ -70,7 +70,7 @@ public record ServiceSnapshot(
    */
   public record Real(
       RealKey place,
-      String state,
+      ServerCondition state,
       int weight,
       int configuredWeight,
       Plane.RealCounters counted,

@@ -1,6 +1,8 @@
 package dev.sluice.report.status;
 
 import dev.sluice.api.PagedList;
+import dev.sluice.api.status.ServerCondition;
+import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
@@ -36,8 +38,6 @@ import org.jspecify.annotations.Nullable;
  * collects what nobody else may touch, and the reader makes a {@link ServiceSnapshot} of it.
  */
 public final class ServiceSnapshots {
-  /** A service by a firewall mark that nothing makes here. */
-  private static final String NEVER_REACHED = "never_reached";
 
   private static final Plane.Counters NOTHING = Plane.Counters.NONE;
 
@@ -361,7 +361,7 @@ public final class ServiceSnapshots {
               paused.containsKey(server) ? paused.get(server).evidence() : null,
               services.view().redispatched(service, place)));
     }
-    String unreached = services.reached(service) ? null : NEVER_REACHED;
+
     Plane plane = services.plane();
     var reading =
         new PoolSnapshot(
@@ -369,7 +369,7 @@ public final class ServiceSnapshots {
             service,
             counted,
             places,
-            unreached,
+            services.reached(service),
             services.view().serving(service),
             services.view().unforwarded(service),
             services.view().healthHold(service),
@@ -389,7 +389,7 @@ public final class ServiceSnapshots {
       reals.add(
           new ServiceSnapshot.Real(
               r.key(),
-              why == null ? "unchecked" : "down",
+              why == null ? ServerCondition.UNCHECKED : ServerCondition.DOWN,
               why != null || services.view().returning(s.key(), r.key()) ? 0 : r.weight(),
               r.weight(),
               own.of(r.key()),
@@ -408,7 +408,9 @@ public final class ServiceSnapshots {
         s.key(),
         s.scheduler(),
         s.reals().isEmpty() ? "DR" : s.reals().getFirst().method().keyword(),
-        !services.reached(s.key()) ? NEVER_REACHED : up ? "up" : "down",
+        !services.reached(s.key())
+            ? ServiceCondition.NEVER_REACHED
+            : up ? ServiceCondition.UP : ServiceCondition.DOWN,
         up,
         1,
         null,

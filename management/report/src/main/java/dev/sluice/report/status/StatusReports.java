@@ -107,48 +107,47 @@ public final class StatusReports {
     List<Trouble> troubles = rivals.troubles(snapshot);
     NameLookup names = services.view().names();
 
-    var report =
-        new StatusReport(
-            version,
-            ProcessHandle.current().pid(),
-            generation,
-            configFile,
-            startedAt,
-            VrrpReports.instances(vrrp, snapshot, bfd.withoutFailover(sessions)),
-            VrrpReports.groups(snapshot),
-            VrrpReports.scripts(snapshot, vrrp.longRuns(), notifying),
-            name == null ? readings.all(words::service) : readings.named(name, words::service),
-            PlaneReports.of(
-                services.plane(),
-                planeNote,
-                planeReason,
-                planeFault() != null,
-                services.watch().localPorts().reports()),
-            BfdReports.of(sessions),
-            List.of(),
-            VrrpReports.loop(snapshot),
-            SymptomReports.of(troubles, signs, readings, words, names),
-            BfdReports.counters(sessions.unmatched()),
-            PeerReports.of(sync.snapshot(), services.view()),
-            refusal.isEmpty() ? null : refusal.getFirst().sentence(),
-            fileFaults.stream().map(Problem::sentence).toList(),
-            overrides,
-            announced == null ? null : announced.report(),
-            sources,
-            site,
-            editedFiles,
-            services.view().floating(),
-            kubernetes == null ? null : kubernetes.report(),
-            List.of(),
-            List.of(),
-            services.view().revisions().own().number());
-    return report.with(
+    List<Problem> problems =
         problems(
             snapshot,
             sessions,
             troubles,
             Stream.of(refusal, fileFaults, others).flatMap(List::stream).toList(),
-            kubernetes));
+            kubernetes);
+    return new StatusReport(
+        version,
+        ProcessHandle.current().pid(),
+        generation,
+        configFile,
+        startedAt,
+        VrrpReports.instances(vrrp, snapshot, bfd.withoutFailover(sessions)),
+        VrrpReports.groups(snapshot),
+        VrrpReports.scripts(snapshot, vrrp.longRuns(), notifying),
+        name == null ? readings.all(words::service) : readings.named(name, words::service),
+        PlaneReports.of(
+            services.plane(),
+            planeNote,
+            planeReason,
+            planeFault() != null,
+            services.watch().localPorts().reports()),
+        BfdReports.of(sessions),
+        StatusReport.warningsOf(problems),
+        VrrpReports.loop(snapshot),
+        SymptomReports.of(troubles, signs, readings, words, names),
+        BfdReports.counters(sessions.unmatched()),
+        PeerReports.of(sync.snapshot(), services.view()),
+        refusal.isEmpty() ? null : refusal.getFirst().sentence(),
+        fileFaults.stream().map(Problem::sentence).toList(),
+        overrides,
+        announced == null ? null : announced.report(),
+        sources,
+        site,
+        editedFiles,
+        services.view().floating(),
+        kubernetes == null ? null : kubernetes.report(),
+        StatusReport.flappingOf(problems),
+        problems,
+        services.view().revisions().own().number());
   }
 
   /** The problems of {@link #report}, without the cost of the rest; the same threads apply. */

@@ -1,11 +1,17 @@
 package dev.sluice.report.status;
 
+import dev.sluice.api.OpenEnum;
+import dev.sluice.api.status.InstanceState;
+import dev.sluice.api.status.ScriptResult;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.TrackerKind;
+import dev.sluice.api.status.VrrpReport;
 import dev.sluice.hooks.script.LongRunningScript;
 import dev.sluice.linux.Addresses;
 import dev.sluice.report.source.VrrpSource;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpSnapshot;
+import dev.sluice.vrrp.VrrpState;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,14 +34,14 @@ final class VrrpReports {
    *
    * @param withoutFailover those whose {@code fast_failover} cannot work, and why
    */
-  static List<StatusReport.Vrrp> instances(
+  static List<VrrpReport> instances(
       VrrpSource service, VrrpSnapshot vrrp, Map<String, String> withoutFailover) {
-    var result = new ArrayList<StatusReport.Vrrp>();
+    var result = new ArrayList<VrrpReport>();
     for (VrrpSnapshot.Instance i : vrrp.instances()) {
       result.add(
-          new StatusReport.Vrrp(
+          new VrrpReport(
               i.name(),
-              i.state().name(),
+              state(i.state()),
               i.virtualRouterId(),
               i.version(),
               i.interfaceName().isEmpty() ? null : i.interfaceName(),
@@ -58,20 +64,24 @@ final class VrrpReports {
               trackers(i, withoutFailover.get(i.name())),
               i.election().history().stream().map(VrrpReports::transition).toList(),
               i.election().decisions().stream().map(VrrpReports::decision).toList(),
-              new StatusReport.Lease(i.lease().seconds(), i.lease().runs()),
+              new VrrpReport.Lease(i.lease().seconds(), i.lease().runs()),
               since(i.election().standsBackSince())));
     }
     return result;
+  }
+
+  private static InstanceState state(VrrpState state) {
+    return InstanceState.valueOf(state.name());
   }
 
   private static @Nullable String since(@Nullable Instant moment) {
     return moment == null ? null : moment.truncatedTo(ChronoUnit.MILLIS).toString();
   }
 
-  private static StatusReport.Decision decision(VrrpSnapshot.Decision d) {
-    return new StatusReport.Decision(
+  private static VrrpReport.Decision decision(VrrpSnapshot.Decision d) {
+    return new VrrpReport.Decision(
         d.at().truncatedTo(ChronoUnit.MILLIS).toString(),
-        d.state().name(),
+        state(d.state()),
         d.text(),
         d.priority(),
         d.terms(),
@@ -114,26 +124,33 @@ final class VrrpReports {
    * Sessions of {@code fast_failover}: tracked like those of {@code track_bfd}, and reported when
    * they cannot run.
    */
-  private static List<StatusReport.Tracker> trackers(
+  private static List<VrrpReport.Tracker> trackers(
       VrrpSnapshot.Instance i, @Nullable String withoutFailover) {
-    var trackers = new ArrayList<StatusReport.Tracker>();
+    var trackers = new ArrayList<VrrpReport.Tracker>();
     for (VrrpSnapshot.Tracker t : i.trackers()) {
       trackers.add(
-          new StatusReport.Tracker(
-              t.kind(), t.name(), t.weight(), t.standing(), t.evidence(), t.term(), t.fused()));
+          new VrrpReport.Tracker(
+              OpenEnum.of(TrackerKind.class, t.kind()),
+              t.name(),
+              t.weight(),
+              t.standing(),
+              t.evidence(),
+              t.term(),
+              t.fused()));
     }
     if (withoutFailover != null) {
       trackers.add(
-          new StatusReport.Tracker("bfd", "fast_failover", 0, "unknown", withoutFailover, 0, true));
+          new VrrpReport.Tracker(
+              TrackerKind.BFD, "fast_failover", 0, "unknown", withoutFailover, 0, true));
     }
     return trackers;
   }
 
-  private static StatusReport.Transition transition(VrrpSnapshot.Transition t) {
-    return new StatusReport.Transition(
+  private static VrrpReport.Transition transition(VrrpSnapshot.Transition t) {
+    return new VrrpReport.Transition(
         t.at().truncatedTo(ChronoUnit.MILLIS).toString(),
-        t.from().name(),
-        t.to().name(),
+        state(t.from()),
+        state(t.to()),
         t.cause(),
         t.priority(),
         t.terms());
@@ -147,7 +164,7 @@ final class VrrpReports {
 
   static List<StatusReport.SyncGroup> groups(VrrpSnapshot vrrp) {
     return vrrp.groups().stream()
-        .map(g -> new StatusReport.SyncGroup(g.name(), g.state().name(), g.members()))
+        .map(g -> new StatusReport.SyncGroup(g.name(), state(g.state()), g.members()))
         .toList();
   }
 
@@ -161,11 +178,11 @@ final class VrrpReports {
       VrrpSnapshot vrrp, List<LongRunningScript> tracking, List<LongRunningScript> notifying) {
     var scripts = new ArrayList<StatusReport.Script>();
     for (VrrpSnapshot.Script s : vrrp.scripts()) {
-      String result =
+      ScriptResult result =
           switch (s.status()) {
-            case "UP" -> "good";
-            case "DOWN" -> "bad";
-            default -> "unknown";
+            case "UP" -> ScriptResult.GOOD;
+            case "DOWN" -> ScriptResult.BAD;
+            default -> ScriptResult.UNKNOWN;
           };
       String evidence =
           Stream.concat(
@@ -176,7 +193,7 @@ final class VrrpReports {
     }
     for (LongRunningScript run : notifying) {
       String evidence = "notify script of " + subject(run) + ", " + since(run);
-      scripts.add(new StatusReport.Script(run.name(), "running", evidence, 0));
+      scripts.add(new StatusReport.Script(run.name(), ScriptResult.RUNNING, evidence, 0));
     }
     return scripts;
   }

@@ -1,7 +1,10 @@
 package dev.sluice.report.status;
 
+import dev.sluice.api.status.InstanceState;
 import dev.sluice.api.status.ServerTrouble;
+import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.VrrpReport;
 import dev.sluice.api.trace.WhichAnswer;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.VirtualServer;
@@ -19,20 +22,19 @@ import org.jspecify.annotations.Nullable;
 
 /** Puts into words which server a client would get. */
 public final class WhichAnswers {
-  private static final Set<String> DOWN = Set.of("down", "below_quorum");
 
   /** Without a fallback they name one server alone. */
   private static final Set<String> HASHING = Set.of("sh", "dh", "mh");
 
   private final Choosing asked;
-  private final List<StatusReport.Vrrp> instances;
+  private final List<VrrpReport> instances;
   private final ServerChoice choice;
   private final ServiceTable.@Nullable Service service;
   private final StatusReport.@Nullable Service state;
   private final String vip;
 
   private WhichAnswers(
-      Choosing asked, List<StatusReport.Vrrp> instances, StatusReport.@Nullable Service state) {
+      Choosing asked, List<VrrpReport> instances, StatusReport.@Nullable Service state) {
     this.asked = asked;
     this.instances = instances;
     this.state = state;
@@ -47,12 +49,12 @@ public final class WhichAnswers {
    * @param state of the service that takes the packet; null: there is none
    */
   public static WhichAnswer of(
-      Choosing asked, List<StatusReport.Vrrp> instances, StatusReport.@Nullable Service state) {
+      Choosing asked, List<VrrpReport> instances, StatusReport.@Nullable Service state) {
     return new WhichAnswers(asked, instances, state).answer();
   }
 
   private WhichAnswer answer() {
-    String serving = state == null ? null : state.serving();
+    Serving serving = state == null ? null : state.serving();
     boolean here = state == null || !state.clientsStayAway();
     ServerChoice.Packet packet = asked.packet();
     RealKey real = choice.real();
@@ -65,7 +67,7 @@ public final class WhichAnswers {
         service == null ? null : service.key().toString(),
         real == null ? null : server(real),
         method == null ? null : method.keyword(),
-        here || serving == null ? reason() : serving,
+        here || serving == null ? reason() : serving.word(),
         choice.reason() == null ? null : expires(choice.reason()),
         here ? explanation() : elsewhere(real),
         state == null ? null : state.name(),
@@ -224,7 +226,7 @@ public final class WhichAnswers {
   }
 
   private String noServer() {
-    if (state != null && DOWN.contains(state.state())) {
+    if (state != null && state.state().lacksQuorum()) {
       return trouble();
     }
     return service != null && HASHING.contains(service.scheduler())
@@ -240,17 +242,17 @@ public final class WhichAnswers {
         choice.served() && real != null
             ? "; from here it would go to " + ObjectNames.label(name(real), server(real))
             : "";
-    for (StatusReport.Vrrp instance : instances) {
-      if (instance.vips().contains(vip) && !instance.state().equals("MASTER")) {
+    for (VrrpReport instance : instances) {
+      if (instance.vips().contains(vip) && instance.state() != InstanceState.MASTER) {
         return "clients do not come to this director: "
             + instance.name()
             + " is "
-            + instance.state()
+            + instance.state().word()
             + (instance.master() == null ? "" : ", and " + instance.master() + " is MASTER")
             + here;
       }
     }
-    if (state != null && "withdrawn".equals(state.serving())) {
+    if (state != null && state.serving() == Serving.WITHDRAWN) {
       return "no client comes here: " + vip + " is not announced" + here;
     }
     return "no client comes here: neither a device nor a VRRP instance has " + vip + here;

@@ -14,6 +14,8 @@ import dev.sluice.api.problem.Problems;
 import dev.sluice.api.problem.Severity;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.PeerState;
+import dev.sluice.api.status.SyncState;
+import dev.sluice.api.status.WayState;
 import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.director.port.Input;
@@ -72,7 +74,7 @@ class PeerReportsTest {
     assertThat(life.problem().summary())
         .contains("does not answer on the sync port")
         .doesNotContain("down");
-    assertThat(state().sync()).isEqualTo("down");
+    assertThat(state().sync()).isEqualTo(SyncState.DOWN);
     hear();
     life.assertEnded();
   }
@@ -95,7 +97,7 @@ class PeerReportsTest {
     var life = raised(ProblemCode.PEER_NOT_IN_SYNC, this::problems);
     assertThat(problems()).hasSize(1);
     assertThat(life.problem().sentence()).contains("adverts arrive", "TCP and UDP port 4000");
-    assertThat(state().sync()).isEqualTo("one_way");
+    assertThat(state().sync()).isEqualTo(SyncState.ONE_WAY);
     hear();
     life.assertEnded();
   }
@@ -235,7 +237,7 @@ class PeerReportsTest {
     assertThat(life.problem().summary()).contains("lb2", "would break if this director failed");
     assertThat(state().text()).startsWith("not in sync: it ");
     assertThat(PeerReports.of(snapshot(), pair.a.view()).getFirst().giving().state())
-        .isEqualTo("behind");
+        .isEqualTo(WayState.BEHIND);
     hear();
     life.assertEnded();
   }
@@ -261,7 +263,7 @@ class PeerReportsTest {
 
       assertThat(state().text()).matches("not in sync: it .*(service or server|port clashes).*");
       assertThat(PeerReports.of(snapshot(), pair.a.view()).getFirst().giving().state())
-          .isEqualTo("behind");
+          .isEqualTo(WayState.BEHIND);
     }
   }
 }

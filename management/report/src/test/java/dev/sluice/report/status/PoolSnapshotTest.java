@@ -2,6 +2,7 @@ package dev.sluice.report.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.status.Serving;
 import dev.sluice.check.CheckHistory;
 import dev.sluice.check.CheckId;
 import dev.sluice.check.CheckPhase;
@@ -9,7 +10,6 @@ import dev.sluice.check.CheckResult;
 import dev.sluice.check.CheckSnapshot;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.plan.Serving;
 import dev.sluice.director.testing.EveryInterface;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -84,7 +84,7 @@ class PoolSnapshotTest {
             SERVICE.key(),
             counters,
             places,
-            null,
+            true,
             Serving.LOCAL,
             null,
             null,

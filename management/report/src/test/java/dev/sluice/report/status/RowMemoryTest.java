@@ -2,10 +2,13 @@ package dev.sluice.report.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.OpenEnum;
 import dev.sluice.api.status.Overview;
+import dev.sluice.api.status.ServiceCondition;
+import dev.sluice.api.status.Serving;
+import dev.sluice.api.testing.Samples;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.plan.Serving;
 import dev.sluice.report.status.RowMemory.Basis;
 import dev.sluice.report.status.RowMemory.Changes;
 import dev.sluice.report.status.RowMemory.Read;
@@ -39,25 +42,22 @@ class RowMemoryTest {
   }
 
   private Overview.Service row(int number) {
-    return new Overview.Service(
+    return Samples.of(
+        Overview.Service.class,
         key(number).toString(),
         "192.0.2." + number,
         80,
         "tcp",
         "rr",
         "DR",
-        state(number),
+        OpenEnum.of(ServiceCondition.class, state(number)),
         false,
-        "master",
+        Serving.MASTER,
         1,
         1,
         0,
         0,
-        counted.getOrDefault(number, 0L),
-        0,
-        0,
-        null,
-        0);
+        counted.getOrDefault(number, 0L));
   }
 
   /** Asks, when these were used since the last time; null: nobody has looked for long. */

@@ -2,7 +2,11 @@ package dev.sluice.report.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.status.ServerCondition;
+import dev.sluice.api.status.ServiceCondition;
+import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.testing.Samples;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
@@ -37,16 +41,29 @@ class SymptomReportsTest {
     List<StatusReport.Real> reals =
         Arrays.stream(weights)
             .mapToObj(w ->
-                new StatusReport.Real(
-                    "10.0.0.11", 80, w, 1, "up", 0, 0, 0, 0, 0, null, List.of(), false))
+                Samples.of(
+                    StatusReport.Real.class,
+                    "10.0.0.11",
+                    80,
+                    w,
+                    1,
+                    ServerCondition.UP,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    null,
+                    List.of()))
             .toList();
-    return new StatusReport.Service(
+    return Samples.of(
+        StatusReport.Service.class,
         "192.0.2.1",
         80,
         "tcp",
         "rr",
         "DR",
-        "up",
+        ServiceCondition.UP,
         1,
         null,
         sorry,
@@ -55,9 +72,7 @@ class SymptomReportsTest {
         0,
         reals,
         false,
-        "master",
-        0,
-        0);
+        Serving.MASTER);
   }
 
   /** Two servers that were both set up by half: each has its sign, and no client is served. */

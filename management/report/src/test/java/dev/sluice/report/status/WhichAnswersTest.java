@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Api;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.VrrpReport;
 import dev.sluice.api.trace.WhichAnswer;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
@@ -53,7 +54,7 @@ class WhichAnswersTest {
   private static WhichAnswer answer(Choosing asked, String fields) {
     var web =
         Api.from(
-            StatusReport.Vrrp.class,
+            VrrpReport.class,
             "{\"name\":\"web\",\"state\":\"BACKUP\",\"vips\":[\"192.0.2.10\"],"
                 + "\"master\":\"192.0.2.2\"}");
     return WhichAnswers.of(asked, List.of(web), state(fields));
@@ -83,7 +84,9 @@ class WhichAnswersTest {
                 "NAT",
                 "scheduler",
                 null,
-                explanation));
+                explanation,
+                null,
+                null));
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.sluice.sim.invariant;
 
+import dev.sluice.api.override.DrainState;
 import dev.sluice.api.override.ServerDrain;
 import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.config.model.service.VirtualServer;
@@ -239,6 +240,6 @@ final class DrainInvariant extends Witness implements Watcher {
   private boolean isEmpty(Machine machine, RealKey server) {
     DirectorView view = machine.view();
     ServerDrain drain = view == null ? null : view.drain(service, server);
-    return drain != null && drain.state().equals("drained");
+    return drain != null && drain.state() == DrainState.DRAINED;
   }
 }

@@ -1,5 +1,6 @@
 package dev.sluice.sim.invariant;
 
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Order;
 import dev.sluice.sim.cluster.Machine;
@@ -75,15 +76,15 @@ final class Orders extends Witness implements Watcher {
   public void answered(Machine machine, int number, Order.Outcome outcome) {
     Given given = all.get(number);
     given.answeredAt = world.now();
-    String result =
+    MoveResult result =
         switch (outcome) {
           case Order.Switched it -> it.answer().result();
           case Order.Drained it -> it.answer().result();
-          case Order.Failed _ -> "failed";
+          case Order.Failed _ -> null;
         };
-    given.done = result.equals("done");
-    given.refused = result.equals("refused");
-    if (!given.isBack() && result.equals("done")) {
+    given.done = result == MoveResult.DONE;
+    given.refused = result == MoveResult.REFUSED;
+    if (!given.isBack() && result == MoveResult.DONE) {
       findings.reach(Findings.Landmark.HANDOVER_DONE);
     } else if (!given.isBack() && given.refused) {
       findings.reach(Findings.Landmark.HANDOVER_REFUSED);

@@ -2,6 +2,7 @@ package dev.sluice.sim.invariant;
 
 import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.status.SiteCondition;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.director.DirectorView;
 import dev.sluice.lvs.ServiceTable;
@@ -98,7 +99,8 @@ final class SiteInvariant extends Witness implements Watcher {
     return report != null
         && report.sites().stream()
             .filter(site -> !drained.contains(site.name()))
-            .anyMatch(site -> site.state().equals("down") || site.state().equals("unreachable"));
+            .anyMatch(site ->
+                site.state() == SiteCondition.DOWN || site.state() == SiteCondition.UNREACHABLE);
   }
 
   private void judgeBorrowing(Machine machine, DirectorView view, boolean lenderIsDrained) {

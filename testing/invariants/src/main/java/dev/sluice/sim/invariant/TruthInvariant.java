@@ -1,11 +1,11 @@
 package dev.sluice.sim.invariant;
 
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.DirectorView;
-import dev.sluice.director.plan.Serving;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.pool.ServicePool;

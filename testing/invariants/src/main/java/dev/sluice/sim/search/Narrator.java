@@ -105,10 +105,11 @@ final class Narrator implements Watcher {
   public void answered(Machine machine, int number, Order.Outcome outcome) {
     String words =
         switch (outcome) {
-          case Order.Switched(var answer) -> words(answer.result(), Stream.of(answer.reason()));
+          case Order.Switched(var answer) ->
+              words(answer.result().word(), Stream.of(answer.reason()));
           case Order.Drained(var answer) ->
               words(
-                  answer.result(),
+                  answer.result().word(),
                   Stream.concat(
                       Stream.of(answer.reason()),
                       Stream.concat(

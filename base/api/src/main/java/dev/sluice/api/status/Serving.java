@@ -1,12 +1,12 @@
-package dev.sluice.director.plan;
+package dev.sluice.api.status;
 
-import java.util.Locale;
+import dev.sluice.api.OpenEnum;
 
 /**
  * Whether this director serves an address now, and why. The plane, {@code ha_suspend} and {@code
  * why} all use this.
  */
-public enum Serving {
+public enum Serving implements OpenEnum {
   /** The service is found by firewall mark, whatever the address. */
   BY_MARK(true, true),
   /** A VRRP instance with the address is MASTER here. */
@@ -41,7 +41,9 @@ public enum Serving {
    */
   UNROUTED(false, false),
   /** The machine's addresses have not been read yet. */
-  UNKNOWN(true, false);
+  UNKNOWN(true, false),
+
+  UNRECOGNIZED(true, false);
 
   private final boolean forwards;
   private final boolean here;
@@ -59,10 +61,5 @@ public enum Serving {
   /** Whether clients come to this director. */
   public boolean isHere() {
     return here;
-  }
-
-  /** The word in reports: {@code master}, {@code by_mark}. */
-  public String word() {
-    return name().toLowerCase(Locale.ROOT);
   }
 }

@@ -1,0 +1,135 @@
+package dev.sluice.api.status;
+
+import io.avaje.jsonb.Json;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A VRRP instance.
+ *
+ * @param state {@code INIT}, {@code BACKUP}, {@code MASTER}, {@code FAULT}
+ * @param priorityTerms how the effective priority comes about: "base 100", "-20 script chk"
+ * @param master address of the current master; null: unknown
+ * @param since ISO-8601, UTC: in this state since
+ * @param cause why it is in this state
+ * @param faults reasons of FAULT, in words
+ * @param source the address it speaks from; null: none
+ * @param masterPriority of the master heard; 0: none heard, or it said that it leaves
+ * @param preempt whether it takes over from a lower master that lives
+ * @param group its sync group; null: none
+ * @param timerMs until the next deadline: advert (MASTER), Master_Down (BACKUP); null: none
+ * @param preemptDelayMs what is left of preempt_delay; null: none runs
+ * @param waitsForGroup its timer expired and the sync group is not ready
+ * @param trackers what it tracks
+ * @param history its last changes of state, the newest first
+ * @param decisions the chain that led to its state, the oldest first
+ * @param lease of its addresses
+ * @param standsBackSince ISO-8601, UTC: {@code sluice switchover} had it leave the mastership, and
+ *     it does not take a living master's place; null: it does what its configuration says
+ */
+@Json(naming = Json.Naming.LowerUnderscore)
+public record VrrpReport(
+    String name,
+    InstanceState state,
+    int vrid,
+    int version,
+    @Nullable String interfaceName,
+    int priority,
+    int effectivePriority,
+    List<String> priorityTerms,
+    List<String> vips,
+    @Nullable String master,
+    String since,
+    String cause,
+    List<String> faults,
+    Map<String, Long> counters,
+    @Nullable String source,
+    int masterPriority,
+    boolean preempt,
+    @Nullable String group,
+    @Nullable Long timerMs,
+    @Nullable Long preemptDelayMs,
+    boolean waitsForGroup,
+    List<Tracker> trackers,
+    List<Transition> history,
+    List<Decision> decisions,
+    Lease lease,
+    @Nullable String standsBackSince) {
+
+  /**
+   * A decision of the state machine, also one that changed nothing.
+   *
+   * @param at ISO-8601, UTC
+   * @param state the one decided for
+   * @param text why, as a sentence part
+   * @param priority our effective priority then
+   * @param terms its sum in words
+   * @param other the router that had a say; null: none
+   * @param otherPriority its priority; 0 also when it left
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Decision(
+      String at,
+      InstanceState state,
+      String text,
+      int priority,
+      String terms,
+      @Nullable String other,
+      int otherPriority) {}
+
+  /**
+   * {@code vip_lease}.
+   *
+   * @param seconds that the kernel keeps an address that we no longer renew; 0: for ever
+   * @param runs whether it does now: not before another router of the group was heard
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Lease(int seconds, boolean runs) {}
+
+  /**
+   * An object that an instance tracks.
+   *
+   * @param kind {@code script}, {@code interface}, {@code file}, {@code process}, {@code program},
+   *     {@code bfd}
+   * @param weight 0: when it is bad, the instance is in FAULT
+   * @param standing {@code up}, {@code down}, {@code pending}, {@code unknown}, or a file's number
+   * @param term what it adds to the priority now
+   * @param fused a BFD session whose time-out ends the wait for the master; without weight it is no
+   *     fault
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Tracker(
+      TrackerKind kind,
+      String name,
+      int weight,
+      String standing,
+      String evidence,
+      int term,
+      boolean fused) {
+    /** Whether it fails. A file has a number instead, and never does. */
+    public boolean isDown() {
+      return standing.equals("down");
+    }
+
+    /** Whether its first result is awaited. */
+    public boolean isPending() {
+      return standing.equals("pending");
+    }
+
+    /** Whether nothing is known of it, and nobody waits for a result. */
+    public boolean isUnknown() {
+      return standing.equals("unknown");
+    }
+  }
+
+  /**
+   * A change of state.
+   *
+   * @param at ISO-8601, UTC
+   * @param terms the priority's sum, then
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Transition(
+      String at, InstanceState from, InstanceState to, String cause, int priority, String terms) {}
+}
