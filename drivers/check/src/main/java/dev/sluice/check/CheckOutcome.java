@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param connectNanos until the connection was established; -1: never, or there is none
  * @param firstByteNanos until the first byte of the answer; -1: none came
  * @param totalNanos until the verdict
+ * @param failure how it failed, as far as rules depend on that
  */
 public record CheckOutcome(
     boolean passed,
@@ -21,12 +22,31 @@ public record CheckOutcome(
     String evidence,
     long connectNanos,
     long firstByteNanos,
-    long totalNanos) {
-  /** The evidence when a firewall refuses a TCP connection. It may block established ones too. */
-  static final String REJECTED = "connection refused by an ICMP error";
+    long totalNanos, Failure failure) {
+
+  /** The kinds of failure that rules tell apart. */
+  public enum Failure {
+    /** Nothing listens on the port. */
+    REFUSED,
+    /** A firewall refuses a TCP connection. It may block established ones too. */
+    REJECTED,
+    /** Nothing came over an established connection. */
+    SILENT,
+    /** Another failure, or none. */
+    OTHER;
+
+    static Failure of(int errno) {
+      return errno == Errno.ECONNREFUSED ? REFUSED : OTHER;
+    }
+  }
 
   public CheckOutcome {
     evidence = PlainText.line(evidence);
+  }
+
+  /** One that passed, or failed in a way that no rule tells apart. */
+  public CheckOutcome(boolean passed, @Nullable Integer dynamicWeight, String evidence, long connectNanos, long firstByteNanos, long totalNanos) {
+    this(passed, dynamicWeight, evidence, connectNanos, firstByteNanos, totalNanos, Failure.OTHER);
   }
 
   /** A failed try without times of a connection. */
@@ -36,17 +56,17 @@ public record CheckOutcome(
 
   /** Whether it failed because nothing listens on the port. */
   boolean refused() {
-    return !passed && evidence.equals(Errno.text(Errno.ECONNREFUSED));
+    return failure == Failure.REFUSED;
   }
 
   /** Whether it failed because nothing came over an established connection. */
   boolean silent() {
-    return !passed && evidence.startsWith("no answer within");
+    return failure == Failure.SILENT;
   }
 
   /** The same, but a refused connection passes with weight 0. */
   CheckOutcome toleratingClosedPort() {
-    return refused() || evidence.equals(REJECTED)
+    return refused() || failure == Failure.REJECTED
         ? new CheckOutcome(
             true, 0, "the node answers, but its health port is closed", -1, -1, totalNanos)
         : this;

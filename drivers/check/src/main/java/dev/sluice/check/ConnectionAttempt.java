@@ -1,5 +1,6 @@
 package dev.sluice.check;
 
+import dev.sluice.check.CheckOutcome.Failure;
 import dev.sluice.check.conversation.AnswerVerdict;
 import dev.sluice.check.conversation.Conversation;
 import dev.sluice.check.protocol.ProxyHeader;
@@ -231,7 +232,7 @@ final class ConnectionAttempt extends LoopAttempt {
       int n = s.read(scratch.memory());
       if (n != -Errno.EAGAIN) {
         boolean answered = n >= 0 || n == -Errno.ECONNRESET || n == -Errno.EPIPE;
-        end(answered, answered ? "answers" : Errno.text(-n));
+        end(answered, answered ? "answers" : Errno.text(-n), Failure.of(-n));
       }
     } else if (conversation != null) {
       if ((events & EventLoop.READ) != 0 && !read(s, conversation)) {
@@ -263,7 +264,7 @@ final class ConnectionAttempt extends LoopAttempt {
         return true;
       }
       if (n < 0) {
-        end(false, Errno.text(-n) + (talk.answering() ? " while answering" : ""));
+        end(false, Errno.text(-n) + (talk.answering() ? " while answering" : ""), Failure.of(-n));
         return false;
       }
       if (n == 0) {
@@ -361,7 +362,7 @@ final class ConnectionAttempt extends LoopAttempt {
       String timeout = Durations.duration(target.timeout().toNanos());
       end(
           false,
-          answering ? "the answer stopped for " + timeout : "no " + awaited + " within " + timeout);
+          answering ? "the answer stopped for " + timeout : "no " + awaited + " within " + timeout, answering ? Failure.OTHER : Failure.SILENT);
     }
   }
 
@@ -370,8 +371,10 @@ final class ConnectionAttempt extends LoopAttempt {
     String why = connecting ? Errno.text(errno) : s.failedCall() + ": " + Errno.text(errno);
     if (LocalFaults.isOne(errno, connecting) && !(errno == Errno.EADDRNOTAVAIL && sourceless())) {
       close(new End.Inconclusive(why));
+    } else if (errno == Errno.ECONNREFUSED && s.takeIcmpError()) {
+      end(false, "connection refused by an ICMP error", Failure.REJECTED);
     } else {
-      end(false, errno == Errno.ECONNREFUSED && s.takeIcmpError() ? CheckOutcome.REJECTED : why);
+      end(false, why, connecting ? Failure.of(errno) : Failure.OTHER);
     }
   }
 
@@ -388,10 +391,14 @@ final class ConnectionAttempt extends LoopAttempt {
   }
 
   private void end(boolean passed, String evidence) {
+    end(passed, evidence, Failure.OTHER);
+  }
+
+  private void end(boolean passed, String evidence, Failure failure) {
     long total = System.nanoTime() - startedNanos();
     close(
         new End.Judged(
-            new CheckOutcome(passed, null, evidence, connectNanos, firstByteNanos, total)));
+            new CheckOutcome(passed, null, evidence, connectNanos, firstByteNanos, total, failure)));
   }
 
   private void close(End how) {

@@ -1,5 +1,6 @@
 package dev.sluice.check;
 
+import dev.sluice.check.CheckOutcome.Failure;
 import dev.sluice.check.conversation.AnswerVerdict;
 import dev.sluice.check.conversation.Exchange;
 import dev.sluice.config.model.check.Checker;
@@ -119,9 +120,7 @@ final class DatagramAttempt extends LoopAttempt {
   private void refused(int errno, String call) {
     if (LocalFaults.isOne(errno, false)) {
       finish(new End.Inconclusive(call + ": " + Errno.text(errno)));
-    } else {
-      String where = call.equals("connect") || call.equals("send") ? "" : call + ": ";
-      end(new AnswerVerdict(false, where + Errno.text(errno)));
+    } else if (call.equals("connect") || call.equals("send")) { fail(errno); } else { end(new AnswerVerdict(false, call + ": " + Errno.text(errno)));
     }
   }
 
@@ -132,12 +131,12 @@ final class DatagramAttempt extends LoopAttempt {
       if (n == -Errno.EAGAIN) {
         int errno = (events & EventLoop.ERROR) == 0 ? 0 : s.pendingError();
         if (errno != 0) {
-          end(new AnswerVerdict(false, Errno.text(errno)));
+          fail(errno);
         }
         return;
       }
       if (n < 0) {
-        end(new AnswerVerdict(false, Errno.text(-n)));
+        fail(-n);
         return;
       }
       byte[] datagram = new byte[n];
@@ -159,7 +158,7 @@ final class DatagramAttempt extends LoopAttempt {
     ConnectedDatagram s = socket;
     int errno = s == null ? 0 : s.pendingError();
     if (errno != 0) {
-      end(new AnswerVerdict(false, Errno.text(errno)));
+      fail(errno);
     } else if (s != null && s.waitsToLeave()) {
       String asked = target.address() instanceof Inet6Address ? "neighbour discovery" : "ARP";
       end(new AnswerVerdict(false, "no answer to " + asked + " within " + waited));
@@ -168,11 +167,19 @@ final class DatagramAttempt extends LoopAttempt {
     }
   }
 
+  private void fail(int errno) {
+    end(new AnswerVerdict(false, Errno.text(errno)), Failure.of(errno));
+  }
+
   private void end(AnswerVerdict verdict) {
+    end(verdict, Failure.OTHER);
+  }
+
+  private void end(AnswerVerdict verdict, Failure failure) {
     long total = System.nanoTime() - startedNanos();
     finish(
         new End.Judged(
-            new CheckOutcome(verdict.passed(), null, verdict.evidence(), sentNanos, -1, total)));
+            new CheckOutcome(verdict.passed(), null, verdict.evidence(), sentNanos, -1, total, failure)));
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.sluice.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.check.CheckOutcome.Failure;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.check.Checker.Advisory;
 import java.io.IOException;
@@ -85,8 +86,8 @@ class AutomaticChecksTest {
     boolean passed = true;
     for (int i = 0; i < tries.length(); i++) {
       char c = tries.charAt(i);
-      String evidence = c == '-' ? "connection refused" : "";
-      passed = filter.apply(new CheckOutcome(c == '+', null, evidence, 0, 0, 0)).passed();
+      Failure failure = c == '-' ? Failure.REFUSED : Failure.OTHER;
+      passed = filter.apply(new CheckOutcome(c == '+', null, "", 0, 0, 0, failure)).passed();
     }
     return !passed;
   }

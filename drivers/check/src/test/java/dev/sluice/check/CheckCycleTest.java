@@ -2,6 +2,7 @@ package dev.sluice.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.check.CheckOutcome.Failure;
 import dev.sluice.check.ProbeReport.Kind;
 import dev.sluice.config.model.check.Checker;
 import java.time.Duration;
@@ -272,20 +273,20 @@ class CheckCycleTest implements CheckCycle.Driver, CheckListener {
     assertThat(due).isEqualTo(planned);
   }
 
-  private boolean refusesAfter(String evidence) {
+  private boolean refusesAfter(Failure failure) {
     begin();
     trying = false;
-    cycle.onEnded(new CheckOutcome(false, null, evidence, -1, -1, 0));
+    cycle.onEnded(new CheckOutcome(false, null, "", -1, -1, 0, failure));
     return reported.getLast().refusing();
   }
 
   @Test
   void aRefusingServerHasItsRetriesBeforeItCountsAsSilent() {
     passing(Checks.tcp(80, Checks.pace(HOUR, 1, HOUR, false)));
-    assertThat(refusesAfter("connection refused")).as("it is still up").isFalse();
-    assertThat(refusesAfter("connection refused")).isTrue();
-    assertThat(refusesAfter("no connection")).isTrue();
-    assertThat(refusesAfter("no connection")).isFalse();
+    assertThat(refusesAfter(Failure.REFUSED)).as("it is still up").isFalse();
+    assertThat(refusesAfter(Failure.REFUSED)).isTrue();
+    assertThat(refusesAfter(Failure.OTHER)).isTrue();
+    assertThat(refusesAfter(Failure.OTHER)).isFalse();
   }
 
   @Test

@@ -177,6 +177,11 @@ public record SyncSnapshot(
       return summary != null ? summary.site() : absence == null ? null : absence.site();
     }
 
+    /** Whether the address has turned out to be one of this director. */
+    public boolean isItself() {
+      return absence != null && absence.itself();
+    }
+
     /** For messages: {@code lb2 (192.0.2.2)}, or the address alone. */
     public String label() {
       return name() == null
@@ -192,12 +197,13 @@ public record SyncSnapshot(
    * @param site that it was in last; null: none is known
    * @param since as far as this daemon knows
    * @param refused the cause is a key or a version, so it may well be alive
+   * @param itself the address is one of this director
    */
   public record Absence(
-      @Nullable String name, @Nullable String site, Instant since, boolean refused) {
+      @Nullable String name, @Nullable String site, Instant since, boolean refused, boolean itself) {
     /** Of one that does not answer. */
     public Absence(@Nullable String name, Instant since) {
-      this(name, null, since, false);
+      this(name, null, since, false, false);
     }
   }
 }

@@ -1,5 +1,9 @@
 package dev.sluice.vrrp;
 
+import java.util.Locale;
+import dev.sluice.vrrp.machine.ScriptHealth;
+import dev.sluice.vrrp.machine.TrackerReading;
+import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -127,24 +131,23 @@ public record VrrpSnapshot(
   /**
    * Something that an instance tracks: a term of its effective priority, or a fault.
    *
-   * @param kind {@code script}, {@code interface}, {@code file}, {@code process}, {@code bfd}
    * @param weight 0: when it is bad, the instance is in FAULT
-   * @param standing {@code up}, {@code down}, {@code pending}, {@code unknown}, or a file's number
+   * @param processes how many run; 0 for other sources
    * @param evidence what the last look at it said; may be empty
    * @param term what it adds to the priority now
    * @param fault whether it keeps the instance from being MASTER
    * @param fused whether its time-out ends the wait for the master
    */
   public record Tracker(
-      String kind,
-      String name,
-      int weight,
-      boolean reverse,
-      String standing,
+      Source source, String name, int weight, boolean reverse, TrackerReading reading, int processes,
       String evidence,
       int term,
-      boolean fault,
-      boolean fused) {}
+      boolean fault, boolean fused) {
+    /** Its source in a word: {@code script}. */
+    public String kind() {
+      return source.name().toLowerCase(Locale.ROOT);
+    }
+  }
 
   /**
    * The facts that decide about MASTER, besides the priorities.
@@ -244,10 +247,9 @@ public record VrrpSnapshot(
   /**
    * A script as the instances see it.
    *
-   * @param status UNKNOWN, UP or DOWN
    * @param evidence what the last result said
    * @param flaps how often it was UP and no longer is
    */
   public record Script(
-      String name, String status, String evidence, @Nullable Instant since, long flaps) {}
+      String name, ScriptHealth.Status status, String evidence, @Nullable Instant since, long flaps) {}
 }

@@ -34,14 +34,16 @@ final class LinkForecast {
   private final Configuration running;
   private final Configuration next;
   private final Map<String, VrrpSnapshot.Instance> live = new HashMap<>();
-  private final Map<String, String> standings = new HashMap<>();
+  private final Map<Key, TrackerReading> readings = new HashMap<>();
+
+  private record Key(EffectivePriority.Source source, String name) {}
 
   LinkForecast(Configuration running, Configuration next, List<VrrpSnapshot.Instance> instances) {
     this.running = running;
     this.next = next;
     for (VrrpSnapshot.Instance instance : instances) {
       live.put(instance.name(), instance);
-      instance.trackers().forEach(t -> standings.put(t.kind() + " " + t.name(), t.standing()));
+      instance.trackers().forEach(t -> readings.put(new Key(t.source(), t.name()), t.reading()));
     }
   }
 
@@ -103,11 +105,8 @@ final class LinkForecast {
           .findFirst()
           .orElse(new TrackerReading.Unknown());
     }
-    String kind = tracked.source().name().toLowerCase(Locale.ROOT);
-    return switch (standings.getOrDefault(kind + " " + tracked.name(), "pending")) {
-      case "up" -> new TrackerReading.Up();
-      case "down" -> new TrackerReading.Down();
-      case "pending" ->
+    var key = new Key(tracked.source(), tracked.name());
+    return switch (readings.getOrDefault(key, new TrackerReading.Pending())) { case TrackerReading.Up up -> up; case TrackerReading.Down down -> down; case TrackerReading.Pending _ ->
           tracked.weight() == 0 ? new TrackerReading.Unknown() : new TrackerReading.Up();
       default -> new TrackerReading.Unknown();
     };

@@ -82,10 +82,10 @@ final class VrrpTrackers implements AutoCloseable {
     }
 
     @Override
-    public void processes(String name, boolean up, String evidence) {
+    public void processes(String name, boolean up, int running, String evidence) {
       VrrpDriver to = driver.get();
       if (to != null) {
-        to.processes(name, up, evidence);
+        to.processes(name, up, running, evidence);
       }
     }
   }

@@ -2,6 +2,8 @@ package dev.sluice.daemon.reload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.vrrp.machine.TrackerReading;
+import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.api.rollout.Links;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
@@ -40,7 +42,7 @@ class LinkForecastTest {
       }
       """;
 
-  private String standing = "up";
+  private boolean fault;
   private int masterPriority = 150;
 
   private static Configuration parse(String text) {
@@ -48,7 +50,7 @@ class LinkForecastTest {
   }
 
   private Links links(String next) {
-    boolean fault = standing.equals("down");
+    
     var instance =
         new VrrpSnapshot.Instance(
             "web",
@@ -74,7 +76,7 @@ class LinkForecastTest {
             List.of(),
             List.of(
                 new VrrpSnapshot.Tracker(
-                    "process", "nginx", 0, false, standing, "", 0, fault, false)),
+                    Source.PROCESS, "nginx", 0, false, TrackerReading.of(!fault), 0, "", 0, fault, false)),
             VrrpSnapshot.Election.none(),
             new VrrpSnapshot.Lease(0, false),
             new VrrpSnapshot.Adverts(true, 0, 0));
@@ -90,7 +92,7 @@ class LinkForecastTest {
     assertThat(links(FILE).after()).isEqualTo(links(FILE).before()).hasSize(1);
     assertThat(after(FILE.replace("#weight", "weight 20")).priority()).isEqualTo(160);
     assertThat(after(FILE.replace("#weight", "weight -20")).priority()).isEqualTo(140);
-    standing = "down";
+    fault = true;
     assertThat(links(FILE).before()).isEmpty();
     assertThat(links(FILE).after()).isEmpty();
     assertThat(after(FILE.replace("#weight", "weight -20")).priority()).isEqualTo(120);

@@ -131,7 +131,7 @@ final class Confirmations {
         results.add(result(peer, State.NOT_SHARING, why));
       } else if (isReachable(peer)) {
         results.add(reachable.apply(peer));
-      } else if (!peer.taking().reason().equals(Greeting.ITSELF)) {
+      } else if (!peer.isItself()) {
         results.add(result(peer, State.UNREACHABLE, peer.taking().reason()));
       }
     }

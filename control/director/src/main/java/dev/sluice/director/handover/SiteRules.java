@@ -194,7 +194,7 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
         .filter(peer ->
             peer.summary() == null
                 && peer.taking().stage() == Stage.APART
-                && !peer.taking().reason().equals(Greeting.ITSELF))
+                && !peer.isItself())
         .map(peer -> Addresses.text(peer.address()))
         .toList();
   }

@@ -46,7 +46,7 @@ class RefusedDatagramsTest {
   }
 
   private void failOnce() {
-    var outcome = new CheckOutcome(false, null, "connection refused", 0, -1, 0);
+    var outcome = new CheckOutcome(false, null, "connection refused", 0, -1, 0, CheckOutcome.Failure.REFUSED);
     director.give(
         new Input.Checked(
             new CheckResult(

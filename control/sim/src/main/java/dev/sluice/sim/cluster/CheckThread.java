@@ -29,7 +29,7 @@ final class CheckThread implements CheckListener {
 
   private static final CheckOutcome PASSED = new CheckOutcome(true, null, "answers", -1, -1, 0);
   private static final CheckOutcome REFUSED =
-      new CheckOutcome(false, null, "connection refused", -1, -1, 0);
+      new CheckOutcome(false, null, "connection refused", -1, -1, 0, CheckOutcome.Failure.REFUSED);
 
   final SimulatedThread thread;
   private final Daemon daemon;

@@ -338,15 +338,15 @@ public final class ReceivingLink {
     status.apart(reason);
     SyncSnapshot.Absence known = contact.absence();
     Instant since = known == null ? host.instant() : known.since();
-    publish(
-        new Contact(true, null, new SyncSnapshot.Absence(name, site, since, attempt.incompatible)));
+    boolean own = reason.equals(Greeting.ITSELF);
+ var absence = new SyncSnapshot.Absence(name, site, since, attempt.incompatible, own);
+publish(new Contact(true, null, absence));
     if (!stopped && before != Stage.APART) {
       host.onEvent(new SyncEvent.PeerLost(address, reason));
     }
     boolean worked = before == Stage.IN_STEP && Timing.lasted(host.nanos() - attempt.beganNanos);
     failures = worked ? 0 : failures + 1;
-    return reason.equals(Greeting.ITSELF)
-        ? Timing.BEFORE_ASKING_ITSELF
+    return own ? Timing.BEFORE_ASKING_ITSELF
         : Timing.beforeAttempt(failures, chance);
   }
 

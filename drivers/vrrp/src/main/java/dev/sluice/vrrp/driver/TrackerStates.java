@@ -37,7 +37,7 @@ final class TrackerStates {
 
   private record Key(Source source, String name) {}
 
-  private record Reported(TrackerReading reading, String evidence) {}
+  private record Reported(TrackerReading reading, int processes, String evidence) {}
 
   private static final class Script {
     VrrpScript config;
@@ -105,8 +105,8 @@ final class TrackerStates {
   }
 
   /** Takes the state of a file, of processes, of a program or of a BFD session. */
-  void set(Source source, String name, TrackerReading reading, String evidence) {
-    Reported before = reported.put(new Key(source, name), new Reported(reading, evidence));
+  void set(Source source, String name, TrackerReading reading, int processes, String evidence) {
+    Reported before = reported.put(new Key(source, name), new Reported(reading, processes, evidence));
     if (before == null || !before.reading().equals(reading)) {
       if (source == Source.PROGRAM) {
         boolean up = reading instanceof TrackerReading.Up;
@@ -160,12 +160,17 @@ final class TrackerStates {
     };
   }
 
+  private int processes(Tracked tracked) {
+    Reported known = tracked.source() == Source.PROCESS ? reported.get(new Key(Source.PROCESS, tracked.name())) : null;
+    return known == null ? 0 : known.processes();
+  }
+
   List<VrrpSnapshot.Script> scripts() {
     List<VrrpSnapshot.Script> list = new ArrayList<>(scripts.size());
     scripts.forEach((name, script) ->
         list.add(
             new VrrpSnapshot.Script(
-                name, script.health.status().name(), script.evidence, script.since, script.flaps)));
+                name, script.health.status(), script.evidence, script.since, script.flaps)));
     return list;
   }
 
@@ -176,11 +181,11 @@ final class TrackerStates {
       Trackers.Verdict verdict = Trackers.judge(tracked, reading);
       list.add(
           new VrrpSnapshot.Tracker(
-              tracked.source().name().toLowerCase(Locale.ROOT),
+              tracked.source(),
               tracked.name(),
               tracked.weight(),
               tracked.reverse(),
-              reading.words(),
+              reading, processes(tracked),
               evidence(tracked),
               verdict.term(),
               verdict.fault() != null,

@@ -169,8 +169,10 @@ public final class VrrpDriver implements AutoCloseable {
   }
 
   /** Passes on whether the wanted number of a {@code vrrp_track_process}'s processes runs. */
-  public void processes(String name, boolean up, String evidence) {
-    reading(Source.PROCESS, name, TrackerReading.of(up), evidence);
+  public void processes(String name, boolean up, int running, String evidence) {
+    if (!stopping.get()) {
+      loop.execute(() -> engine.reading(Source.PROCESS, name, TrackerReading.of(up), running, evidence));
+    }
   }
 
   /** Passes on whether a {@code vrrp_track_program} is up. It is pending until the first call. */
@@ -255,7 +257,7 @@ public final class VrrpDriver implements AutoCloseable {
 
   private void reading(Source source, String name, TrackerReading reading, String evidence) {
     if (!stopping.get()) {
-      loop.execute(() -> engine.reading(source, name, reading, evidence));
+      loop.execute(() -> engine.reading(source, name, reading, 0, evidence));
     }
   }
 

@@ -202,8 +202,8 @@ final class VrrpEngine implements AutoCloseable {
   }
 
   void reading(
-      EffectivePriority.Source source, String name, TrackerReading reading, String evidence) {
-    readings.set(source, name, reading, evidence);
+      EffectivePriority.Source source, String name, TrackerReading reading, int processes, String evidence) {
+    readings.set(source, name, reading, processes, evidence);
     rearm();
   }
 

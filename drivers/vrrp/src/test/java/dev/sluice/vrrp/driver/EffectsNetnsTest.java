@@ -187,8 +187,8 @@ class EffectsNetnsTest {
           """
               + instance(100, "track_file {\nnumber\n}\ntrack_process {\nserver\nmust\n}"));
       one.driver.fileValue("number", 5, "5");
-      one.driver.processes("server", true, "1 runs");
-      one.driver.processes("must", true, "1 runs");
+      one.driver.processes("server", true, 1, "1 runs");
+      one.driver.processes("must", true, 1, "1 runs");
       one.await(VrrpState.MASTER);
       TestNet.await(
           "the sum", () -> one.instance().effectivePriority() == 140, () -> one.instance().terms());
@@ -196,12 +196,12 @@ class EffectsNetnsTest {
           .startsWith("base 100")
           .contains("+10 number")
           .contains("+30 server");
-      one.driver.processes("server", false, "none runs");
+      one.driver.processes("server", false, 0, "none runs");
       TestNet.await(
           "it is less", () -> one.instance().effectivePriority() == 110, () -> one.instance());
-      one.driver.processes("must", false, "none runs");
+      one.driver.processes("must", false, 0, "none runs");
       one.await(VrrpState.FAULT);
-      one.driver.processes("must", true, "1 runs");
+      one.driver.processes("must", true, 1, "1 runs");
       one.await(VrrpState.MASTER);
     }
   }

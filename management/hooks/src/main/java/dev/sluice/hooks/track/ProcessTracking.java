@@ -258,7 +258,8 @@ final class ProcessTracking implements AutoCloseable {
   }
 
   private void tell(Entry entry) {
-    sink.processes(entry.config.name(), entry.quorum.up(), entry.quorum.evidence(entry.config));
+    Quorum now = entry.quorum;
+sink.processes(entry.config.name(), now.up(), now.count(), now.evidence(entry.config));
   }
 
   private void arm() {

@@ -33,8 +33,8 @@ public final class Trackings implements AutoCloseable {
     /** Takes the number in a {@code track_file}. */
     void file(String name, long value, String evidence);
 
-    /** Takes whether the required number of processes runs. */
-    void processes(String name, boolean up, String evidence);
+    /** Takes whether the required number of processes runs, and how many do. */
+    void processes(String name, boolean up, int running, String evidence);
   }
 
   /**

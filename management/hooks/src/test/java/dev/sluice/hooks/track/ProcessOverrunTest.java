@@ -50,7 +50,7 @@ class ProcessOverrunTest {
     public void file(String name, long value, String evidence) {}
 
     @Override
-    public void processes(String name, boolean up, String evidence) {
+    public void processes(String name, boolean up, int running, String evidence) {
       reported.add(up);
     }
   }

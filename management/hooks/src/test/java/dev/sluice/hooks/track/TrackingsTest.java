@@ -39,7 +39,7 @@ class TrackingsTest {
             }
 
             @Override
-            public void processes(String name, boolean holds, String evidence) {
+            public void processes(String name, boolean holds, int running, String evidence) {
               up.put(name, holds);
             }
           },

@@ -1,5 +1,6 @@
 package dev.sluice.report.dump;
 
+import dev.sluice.vrrp.machine.ScriptHealth;
 import dev.sluice.bfd.BfdState;
 import dev.sluice.config.model.script.Script;
 import dev.sluice.config.model.track.BfdInstance;
@@ -78,8 +79,8 @@ final class TrackerText {
           input.vrrp().scripts().stream()
               .filter(x -> x.name().equals(s.name()))
               .findFirst()
-              .orElse(new VrrpSnapshot.Script(s.name(), "UNKNOWN", "", null, 0));
-      boolean up = standing.status().equals("UP");
+              .orElse(new VrrpSnapshot.Script(s.name(), ScriptHealth.Status.UNKNOWN, "", null, 0));
+      boolean up = standing.status() == ScriptHealth.Status.UP;
       Script command = s.script();
       out.head("VRRP Script = " + s.name());
       out.property("Command", command.quoted());
@@ -110,11 +111,11 @@ final class TrackerText {
     }
   }
 
-  private static String status(String status) {
+  private static String status(ScriptHealth.Status status) {
     return switch (status) {
-      case "UP" -> "GOOD";
-      case "DOWN" -> "BAD";
-      default -> "INIT";
+      case UP -> "GOOD";
+      case DOWN -> "BAD";
+      case UNKNOWN -> "INIT";
     };
   }
 

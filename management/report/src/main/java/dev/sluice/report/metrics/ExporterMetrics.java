@@ -1,5 +1,6 @@
 package dev.sluice.report.metrics;
 
+import dev.sluice.vrrp.machine.ScriptHealth;
 import dev.sluice.api.ipvs.IpvsTable;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.VirtualAddress;
@@ -198,8 +199,8 @@ public final class ExporterMetrics {
             PrometheusText.Type.GAUGE,
             "1: the vrrp_script passes, 0: it fails; none before its first result.");
     for (VrrpSnapshot.Script s : vrrp.snapshot().scripts()) {
-      if (!s.status().equals("UNKNOWN")) {
-        results.add(s.status().equals("UP") ? 1 : 0, "name", s.name());
+      if (s.status() != ScriptHealth.Status.UNKNOWN) {
+        results.add(s.status() == ScriptHealth.Status.UP ? 1 : 0, "name", s.name());
       }
     }
     var runs =

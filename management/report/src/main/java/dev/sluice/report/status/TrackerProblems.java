@@ -1,5 +1,7 @@
 package dev.sluice.report.status;
 
+import dev.sluice.vrrp.machine.TrackerReading;
+import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
@@ -37,8 +39,8 @@ final class TrackerProblems {
   }
 
   private static boolean isProgramDown(Tracker tracker) {
-    return tracker.kind().equals("program")
-        && tracker.standing().equals("down")
+    return tracker.source() == Source.PROGRAM
+        && tracker.reading() instanceof TrackerReading.Down
         && !tracker.reverse();
   }
 
@@ -61,10 +63,10 @@ final class TrackerProblems {
     if (tracker.weight() == 0) {
       return false;
     }
-    return switch (tracker.kind()) {
-      case "plane" -> false; // It has codes of its own.
-      case "file" -> tracker.term() < 0;
-      default -> tracker.standing().equals(tracker.reverse() ? "up" : "down");
+    return switch (tracker.source()) {
+      case PLANE -> false; // It has codes of its own.
+      case FILE -> tracker.term() < 0;
+      default -> tracker.reading().equals(TrackerReading.of(tracker.reverse()));
     };
   }
 
@@ -75,8 +77,8 @@ final class TrackerProblems {
         "%s %s %s%s, which lowers %s to priority %d%s"
             .formatted(
                 subject.id(),
-                tracker.kind().equals("file") ? "reads" : "is",
-                tracker.standing(),
+                tracker.source() == Source.FILE ? "reads" : "is",
+                tracker.reading().words(),
                 tracker.evidence().isEmpty() ? "" : " (" + tracker.evidence() + ")",
                 instance.name(),
                 instance.effectivePriority(),

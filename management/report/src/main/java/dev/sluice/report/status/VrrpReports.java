@@ -130,10 +130,10 @@ final class VrrpReports {
     for (VrrpSnapshot.Tracker t : i.trackers()) {
       trackers.add(
           new VrrpReport.Tracker(
-              OpenEnum.of(TrackerKind.class, t.kind()),
+              TrackerKind.valueOf(t.source().name()),
               t.name(),
               t.weight(),
-              t.standing(),
+              t.reading().words(),
               t.evidence(),
               t.term(),
               t.fused()));
@@ -180,9 +180,9 @@ final class VrrpReports {
     for (VrrpSnapshot.Script s : vrrp.scripts()) {
       ScriptResult result =
           switch (s.status()) {
-            case "UP" -> ScriptResult.GOOD;
-            case "DOWN" -> ScriptResult.BAD;
-            default -> ScriptResult.UNKNOWN;
+            case UP -> ScriptResult.GOOD;
+            case DOWN -> ScriptResult.BAD;
+            case UNKNOWN -> ScriptResult.UNKNOWN;
           };
       String evidence =
           Stream.concat(

@@ -2,6 +2,7 @@ package dev.sluice.report.dump;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.vrrp.machine.ScriptHealth;
 import dev.sluice.bfd.BfdSnapshot;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
@@ -161,7 +162,7 @@ class DumpTextTest {
 
   private DumpInput input() throws IOException {
     Configuration configuration = configuration(resource("router.conf"));
-    var scripts = List.of(new VrrpSnapshot.Script("chk", "UP", "exit status 0", SINCE, 0));
+    var scripts = List.of(new VrrpSnapshot.Script("chk", ScriptHealth.Status.UP, "exit status 0", SINCE, 0));
     var groups = List.of(new VrrpSnapshot.Group("G1", VrrpState.BACKUP, List.of("VI_2")));
     var instances =
         List.of(

@@ -2,6 +2,9 @@ package dev.sluice.report.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.EnumSet;
+import dev.sluice.vrrp.machine.EffectivePriority.Source;
+import dev.sluice.api.status.TrackerKind;
 import dev.sluice.api.status.CheckState;
 import dev.sluice.api.status.InstanceState;
 import dev.sluice.api.status.ServerCondition;
@@ -30,6 +33,8 @@ class StateNamesTest {
     assertCovers(ServiceCondition.values(), ServiceState.values());
     assertCovers(ServerCondition.values(), RealState.values());
     assertCovers(CheckState.values(), CheckPhase.values());
+    // A predecessor is a term of the priority, and no tracker.
+    assertCovers(TrackerKind.values(), EnumSet.complementOf(EnumSet.of(Source.PREDECESSOR)).toArray(Source[]::new));
   }
 
   private static void assertCovers(Enum<?>[] api, Enum<?>[] driver) {

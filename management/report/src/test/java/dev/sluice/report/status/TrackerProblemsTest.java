@@ -2,6 +2,9 @@ package dev.sluice.report.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Locale;
+import dev.sluice.vrrp.machine.TrackerReading;
+import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Severity;
@@ -51,6 +54,16 @@ class TrackerProblemsTest {
             new VrrpSnapshot.Adverts(true, 0, 0)));
   }
 
+  private static TrackerReading reading(String word) {
+    return switch (word) {
+      case "up" -> new TrackerReading.Up();
+      case "down" -> new TrackerReading.Down();
+      case "pending" -> new TrackerReading.Pending();
+      case "unknown" -> new TrackerReading.Unknown();
+      default -> new TrackerReading.Amount(Long.parseLong(word));
+    };
+  }
+
   private List<Problem> problems() {
     return VrrpProblems.of(
         new VrrpSnapshot(instances, List.of(), List.of(), false, Map.of()), _ -> false);
@@ -77,13 +90,13 @@ class TrackerProblemsTest {
     add(
         "web",
         VrrpState.BACKUP,
-        new Tracker(kind, "x", weight, reverse, standing, "", term, false, false));
+        new Tracker(Source.valueOf(kind.toUpperCase(Locale.ROOT)), "x", weight, reverse, reading(standing), 0, "", term, false, false));
     assertThat(problems()).hasSize(problems);
   }
 
   @Test
   void aProgramThatIsDownIsCriticalOnlyOnAMaster() {
-    var dead = new Tracker("program", "nginx", -5, false, "down", "refused", -5, false, false);
+    var dead = new Tracker(Source.PROGRAM, "nginx", -5, false, reading("down"), 0, "refused", -5, false, false);
     add("mail", VrrpState.BACKUP, dead);
     assertThat(problems()).extracting(Problem::severity).containsExactly(Severity.WARNING);
     add("web", VrrpState.MASTER, dead);
@@ -94,13 +107,13 @@ class TrackerProblemsTest {
     add(
         "web",
         VrrpState.MASTER,
-        new Tracker("program", "nginx", -5, false, "up", "", 0, false, false));
+        new Tracker(Source.PROGRAM, "nginx", -5, false, reading("up"), 0, "", 0, false, false));
     life.assertEnded();
   }
 
   @Test
   void aTrackerOfSeveralInstancesIsOneProblemThatNamesTheMaster() {
-    var dead = new Tracker("process", "nginx", -5, false, "down", "0 processes", -5, false, false);
+    var dead = new Tracker(Source.PROCESS, "nginx", -5, false, reading("down"), 0, "0 processes", -5, false, false);
     add("mail", VrrpState.BACKUP, dead);
     add("web", VrrpState.MASTER, dead);
     assertThat(problems())
@@ -113,7 +126,7 @@ class TrackerProblemsTest {
     add(
         "web",
         VrrpState.MASTER,
-        new Tracker("process", "nginx", -5, false, "up", "", 0, false, false));
+        new Tracker(Source.PROCESS, "nginx", -5, false, reading("up"), 0, "", 0, false, false));
     life.assertEnded();
   }
 }

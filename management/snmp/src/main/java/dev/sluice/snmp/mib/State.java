@@ -1,5 +1,6 @@
 package dev.sluice.snmp.mib;
 
+import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -108,11 +109,11 @@ public final class State {
   }
 
   /** What instances say of an object that they track; null: none does. */
-  VrrpSnapshot.@Nullable Tracker tracker(String kind, String name) {
+  VrrpSnapshot.@Nullable Tracker tracker(Source source, String name) {
     return now.vrrp().instances().stream()
         .map(VrrpSnapshot.Instance::trackers)
         .flatMap(List::stream)
-        .filter(tracker -> tracker.kind().equals(kind) && tracker.name().equals(name))
+        .filter(tracker -> tracker.source() == source && tracker.name().equals(name))
         .findFirst()
         .orElse(null);
   }

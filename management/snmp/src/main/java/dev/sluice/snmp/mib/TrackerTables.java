@@ -1,5 +1,8 @@
 package dev.sluice.snmp.mib;
 
+import dev.sluice.vrrp.machine.ScriptHealth;
+import dev.sluice.vrrp.machine.TrackerReading;
+import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.bfd.BfdState;
 import dev.sluice.config.model.track.BfdInstance;
 import dev.sluice.config.model.track.TrackFile;
@@ -99,27 +102,27 @@ final class TrackerTables {
     return List.of(scripts(), files(), sessions(), processes());
   }
 
-  private record Script(VrrpScript written, String status) {
+  private record Script(VrrpScript written, ScriptHealth.Status status) {
     static List<Script> all(State state) {
       return state.configuration().trackers().scripts().stream()
           .map(s -> new Script(s, status(state, s.name())))
           .toList();
     }
 
-    private static String status(State state, String name) {
+    private static ScriptHealth.Status status(State state, String name) {
       return state.now().vrrp().scripts().stream()
           .filter(s -> s.name().equals(name))
           .map(VrrpSnapshot.Script::status)
           .findFirst()
-          .orElse("UNKNOWN");
+          .orElse(ScriptHealth.Status.UNKNOWN);
     }
 
     /** 1: not run yet; 5: the same, and it counts as failed. */
     int result() {
       return switch (status) {
-        case "UP" -> 3;
-        case "DOWN" -> 2;
-        default -> written.initFail() ? 5 : 1;
+        case UP -> 3;
+        case DOWN -> 2;
+        case UNKNOWN -> written.initFail() ? 5 : 1;
       };
     }
   }
@@ -142,9 +145,9 @@ final class TrackerTables {
   /** An object with what the instances say of it; null: none tracks it. */
   private record Tracked<T>(T written, VrrpSnapshot.@Nullable Tracker seen) {
     static <T> Rows<Tracked<T>> all(
-        State state, String kind, List<T> written, Function<T, String> name) {
+        State state, Source source, List<T> written, Function<T, String> name) {
       return Rows.numbered(
-          written.stream().map(o -> new Tracked<>(o, state.tracker(kind, name.apply(o)))).toList());
+          written.stream().map(o -> new Tracked<>(o, state.tracker(source, name.apply(o)))).toList());
     }
   }
 
@@ -153,22 +156,19 @@ final class TrackerTables {
             Names.VRRP.then(13, 1),
             state ->
                 Tracked.all(
-                    state, "file", state.configuration().trackers().files(), TrackFile::name))
+                    state, Source.FILE, state.configuration().trackers().files(), TrackFile::name))
         .column(2, f -> Values.text(f.written.name()))
         .column(3, f -> Values.text(f.written.file()))
-        .column(4, f -> Values.number(number(f.seen == null ? "" : f.seen.standing())))
+        .column(4, f -> Values.number(value(f.seen)))
         .column(5, f -> Values.number(f.written.weight()))
         .column(6, f -> Value.truth(f.written.reverse()));
   }
 
-  /** The number that a text begins with; 0: with none. */
-  private static int number(String text) {
-    int end = text.startsWith("-") ? 1 : 0;
-    while (end < text.length() && end < 10 && Character.isDigit(text.charAt(end))) {
-      end++;
-    }
-    String digits = text.substring(0, end);
-    return digits.isEmpty() || digits.equals("-") ? 0 : (int) Long.parseLong(digits);
+  /** The number in a file, limited to the column's Integer32; 0: it was not read. */
+  private static int value(VrrpSnapshot.@Nullable Tracker file) {
+    return file != null && file.reading() instanceof TrackerReading.Amount(long value)
+        ? Math.clamp(value, Integer.MIN_VALUE, Integer.MAX_VALUE)
+        : 0;
   }
 
   private record Session(BfdInstance written, boolean up) {
@@ -199,7 +199,7 @@ final class TrackerTables {
             state ->
                 Tracked.all(
                     state,
-                    "process",
+                    Source.PROCESS,
                     state.configuration().trackers().processes(),
                     TrackProcess::name))
         .column(2, p -> Values.text(p.written.name()))
@@ -230,8 +230,7 @@ final class TrackerTables {
         .column(10, p -> Values.micros(p.written.forkDelay()))
         .column(11, p -> Values.micros(p.written.terminateDelay()))
         .column(12, p -> Value.truth(p.written.fullCommand()))
-        // "2 run, 1 or more wanted"
-        .column(13, p -> Values.number(number(p.seen == null ? "" : p.seen.evidence())))
-        .column(14, p -> Value.truth(p.seen != null && p.seen.standing().equals("up")));
+        .column(13, p -> Values.number(p.seen == null ? 0 : p.seen.processes()))
+        .column(14, p -> Value.truth(p.seen != null && p.seen.reading() instanceof TrackerReading.Up));
   }
 }
