@@ -22,7 +22,8 @@ public record CheckOutcome(
     String evidence,
     long connectNanos,
     long firstByteNanos,
-    long totalNanos, Failure failure) {
+    long totalNanos,
+    Failure failure) {
 
   /** The kinds of failure that rules tell apart. */
   public enum Failure {
@@ -45,7 +46,13 @@ public record CheckOutcome(
   }
 
   /** One that passed, or failed in a way that no rule tells apart. */
-  public CheckOutcome(boolean passed, @Nullable Integer dynamicWeight, String evidence, long connectNanos, long firstByteNanos, long totalNanos) {
+  public CheckOutcome(
+      boolean passed,
+      @Nullable Integer dynamicWeight,
+      String evidence,
+      long connectNanos,
+      long firstByteNanos,
+      long totalNanos) {
     this(passed, dynamicWeight, evidence, connectNanos, firstByteNanos, totalNanos, Failure.OTHER);
   }
 

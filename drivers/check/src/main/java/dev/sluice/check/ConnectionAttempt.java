@@ -362,7 +362,8 @@ final class ConnectionAttempt extends LoopAttempt {
       String timeout = Durations.duration(target.timeout().toNanos());
       end(
           false,
-          answering ? "the answer stopped for " + timeout : "no " + awaited + " within " + timeout, answering ? Failure.OTHER : Failure.SILENT);
+          answering ? "the answer stopped for " + timeout : "no " + awaited + " within " + timeout,
+          answering ? Failure.OTHER : Failure.SILENT);
     }
   }
 
@@ -398,7 +399,8 @@ final class ConnectionAttempt extends LoopAttempt {
     long total = System.nanoTime() - startedNanos();
     close(
         new End.Judged(
-            new CheckOutcome(passed, null, evidence, connectNanos, firstByteNanos, total, failure)));
+            new CheckOutcome(
+                passed, null, evidence, connectNanos, firstByteNanos, total, failure)));
   }
 
   private void close(End how) {

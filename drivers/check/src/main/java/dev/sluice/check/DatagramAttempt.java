@@ -120,7 +120,10 @@ final class DatagramAttempt extends LoopAttempt {
   private void refused(int errno, String call) {
     if (LocalFaults.isOne(errno, false)) {
       finish(new End.Inconclusive(call + ": " + Errno.text(errno)));
-    } else if (call.equals("connect") || call.equals("send")) { fail(errno); } else { end(new AnswerVerdict(false, call + ": " + Errno.text(errno)));
+    } else if (call.equals("connect") || call.equals("send")) {
+      fail(errno);
+    } else {
+      end(new AnswerVerdict(false, call + ": " + Errno.text(errno)));
     }
   }
 
@@ -179,7 +182,8 @@ final class DatagramAttempt extends LoopAttempt {
     long total = System.nanoTime() - startedNanos();
     finish(
         new End.Judged(
-            new CheckOutcome(verdict.passed(), null, verdict.evidence(), sentNanos, -1, total, failure)));
+            new CheckOutcome(
+                verdict.passed(), null, verdict.evidence(), sentNanos, -1, total, failure)));
   }
 
   @Override

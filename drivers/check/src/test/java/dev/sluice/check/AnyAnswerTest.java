@@ -88,7 +88,9 @@ class AnyAnswerTest {
   @Test
   void silenceFailsAfterTwoAnswersInARow() {
     var answer = new CheckOutcome(true, null, "answers", 1, -1, 2);
-    var silence = new CheckOutcome(false, null, "no answer within 0.7 s", 1, -1, 2, CheckOutcome.Failure.SILENT);
+    var silence =
+        new CheckOutcome(
+            false, null, "no answer within 0.7 s", 1, -1, 2, CheckOutcome.Failure.SILENT);
     SilenceFilter filter = SilenceFilter.of(check("127.0.0.1", 80, HOUR));
     assertThat(
             List.of(silence, answer, silence, answer, silence, answer, answer, silence).stream()

@@ -153,7 +153,11 @@ final class SimulatedDirector {
       if (!known) {
         pools.put(service.key(), ServicePool.of(service, now));
       }
-      step(service.key(), known ? new PoolInput.Reconfigured(service) : new PoolInput.Started());
+      step(
+          service.key(),
+          known
+              ? new PoolInput.Reconfigured(service, false, true, Set.of())
+              : new PoolInput.Started(false));
     }
     for (VirtualServer.Key key : List.copyOf(pools.keySet())) {
       if (!wanted.contains(key)) {
@@ -214,7 +218,10 @@ final class SimulatedDirector {
             result.up(),
             result.turning(),
             result.dynamicWeight(),
-            result.evidence()));
+            result.evidence(),
+            result.decided() && !result.turning() ? Long.MAX_VALUE : Long.MIN_VALUE,
+            Long.MIN_VALUE,
+            false));
   }
 
   private void step(VirtualServer.Key key, PoolInput input) {

@@ -200,7 +200,11 @@ public record SyncSnapshot(
    * @param itself the address is one of this director
    */
   public record Absence(
-      @Nullable String name, @Nullable String site, Instant since, boolean refused, boolean itself) {
+      @Nullable String name,
+      @Nullable String site,
+      Instant since,
+      boolean refused,
+      boolean itself) {
     /** Of one that does not answer. */
     public Absence(@Nullable String name, Instant since) {
       this(name, null, since, false, false);

@@ -1,13 +1,13 @@
 package dev.sluice.vrrp;
 
-import java.util.Locale;
+import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.vrrp.machine.ScriptHealth;
 import dev.sluice.vrrp.machine.TrackerReading;
-import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -139,10 +139,16 @@ public record VrrpSnapshot(
    * @param fused whether its time-out ends the wait for the master
    */
   public record Tracker(
-      Source source, String name, int weight, boolean reverse, TrackerReading reading, int processes,
+      Source source,
+      String name,
+      int weight,
+      boolean reverse,
+      TrackerReading reading,
+      int processes,
       String evidence,
       int term,
-      boolean fault, boolean fused) {
+      boolean fault,
+      boolean fused) {
     /** Its source in a word: {@code script}. */
     public String kind() {
       return source.name().toLowerCase(Locale.ROOT);
@@ -251,5 +257,9 @@ public record VrrpSnapshot(
    * @param flaps how often it was UP and no longer is
    */
   public record Script(
-      String name, ScriptHealth.Status status, String evidence, @Nullable Instant since, long flaps) {}
+      String name,
+      ScriptHealth.Status status,
+      String evidence,
+      @Nullable Instant since,
+      long flaps) {}
 }

@@ -182,11 +182,6 @@ public interface Plane extends ForwardingPlane, SharingPlane, InspectedPlane, Au
         long retries) {
       this(real, opened, established, refused, received, answered, lasting, retries, 0);
     }
-
-    /** With these totals alone. */
-    public Handshakes(ServiceTable.RealKey real, long opened, long established) {
-      this(real, opened, established, 0, opened, 0, 0, 0);
-    }
   }
 
   /**

@@ -243,16 +243,7 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
       boolean probesIdle,
       boolean mayRecover) {
     /** Nothing. */
-    public static final Features NONE =
-        new Features(
-            false,
-            null,
-            Timeouts.PLANE,
-            LostServer.PLANE,
-            Access.EVERYBODY,
-            0,
-            SynProxy.OFF,
-            Force.ALWAYS);
+    public static final Features NONE = of(false, null);
 
     /** IPVS's flags: {@code -o}, {@code --pe}. */
     public static Features of(boolean onePacket, @Nullable String engine) {
@@ -269,20 +260,7 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
 
     /** These features for a service in force or not. */
     public Features in(Force now) {
-      return now == force
-          ? this
-          : new Features(
-              onePacket,
-              engine,
-              timeouts,
-              lostServer,
-              access,
-              newConnections,
-              synProxy,
-              now,
-              redispatch,
-              probesIdle,
-              mayRecover);
+      return now == force ? this : with(synProxy, now, redispatch, probesIdle, mayRecover);
     }
 
     /** Without {@code redispatch}. */
@@ -309,68 +287,33 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
           false);
     }
 
-    /** Without a SYN proxy. */
-    public Features(
-        boolean onePacket,
-        @Nullable String engine,
-        Timeouts timeouts,
-        LostServer lostServer,
-        Access access,
-        int newConnections,
-        Force force) {
-      this(onePacket, engine, timeouts, lostServer, access, newConnections, SynProxy.OFF, force);
-    }
-
     /** These features with a SYN proxy, or without. */
     public Features withSynProxy(SynProxy wanted) {
-      return new Features(
-          onePacket,
-          engine,
-          timeouts,
-          lostServer,
-          access,
-          newConnections,
-          wanted,
-          force,
-          redispatch,
-          probesIdle,
-          mayRecover);
+      return with(wanted, force, redispatch, probesIdle, mayRecover);
     }
 
     /** These features with {@code redispatch}, or without. */
     public Features withRedispatch(boolean wanted) {
-      return new Features(
-          onePacket,
-          engine,
-          timeouts,
-          lostServer,
-          access,
-          newConnections,
-          synProxy,
-          force,
-          wanted,
-          probesIdle,
-          mayRecover);
+      return with(synProxy, force, wanted, probesIdle, mayRecover);
     }
 
     /** These features with {@link #probesIdle}, or without. */
     public Features withProbesIdle(boolean wanted) {
-      return new Features(
-          onePacket,
-          engine,
-          timeouts,
-          lostServer,
-          access,
-          newConnections,
-          synProxy,
-          force,
-          redispatch,
-          wanted,
-          mayRecover);
+      return with(synProxy, force, redispatch, wanted, mayRecover);
     }
 
     /** These features with {@link #mayRecover}, or without. */
     public Features withMayRecover(boolean wanted) {
+      return with(synProxy, force, redispatch, probesIdle, wanted);
+    }
+
+    /** The only copy: these fields change while a service runs. */
+    private Features with(
+        SynProxy synProxy,
+        Force force,
+        boolean redispatch,
+        boolean probesIdle,
+        boolean mayRecover) {
       return new Features(
           onePacket,
           engine,
@@ -382,7 +325,7 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
           force,
           redispatch,
           probesIdle,
-          wanted);
+          mayRecover);
     }
   }
 
@@ -436,12 +379,6 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
       return same;
     }
 
-    /** Without features. */
-    public Service(
-        VirtualServer.Key key, Scheduling scheduling, Persistence persistence, List<Real> reals) {
-      this(key, scheduling, persistence, Features.NONE, reals);
-    }
-
     /** This service, in force or not. */
     public Service in(Force now) {
       return now == features.force() ? this : with(features.in(now));
@@ -452,9 +389,14 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
       return new Service(key, scheduling, persistence, others, reals);
     }
 
+    /** This service with other servers. */
+    public Service withReals(List<Real> others) {
+      return new Service(key, scheduling, persistence, features, others);
+    }
+
     /** With a scheduler without flags. */
     public Service(VirtualServer.Key key, String scheduler, List<Real> reals) {
-      this(key, Scheduling.of(scheduler), Persistence.NONE, reals);
+      this(key, Scheduling.of(scheduler), Persistence.NONE, Features.NONE, reals);
     }
 
     /** The scheduler's name. */
@@ -536,42 +478,10 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
       Tunnel tunnel,
       FullNat fullNat,
       Lost lost) {
-    /** Not by full NAT, or by the plain one. */
-    public Real(
-        RealKey key,
-        int weight,
-        ForwardingMethod method,
-        long upperThreshold,
-        long lowerThreshold,
-        Tunnel tunnel,
-        Lost lost) {
-      this(key, weight, method, upperThreshold, lowerThreshold, tunnel, FullNat.PLAIN, lost);
-    }
-
-    /** One that serves, or is drained. */
-    public Real(
-        RealKey key,
-        int weight,
-        ForwardingMethod method,
-        long upperThreshold,
-        long lowerThreshold,
-        Tunnel tunnel) {
-      this(key, weight, method, upperThreshold, lowerThreshold, tunnel, Lost.NO);
-    }
 
     /** Without thresholds. */
     public Real(RealKey key, int weight, ForwardingMethod method) {
-      this(key, weight, method, 0, 0, Tunnel.ipip());
-    }
-
-    /** In no tunnel but the plain one. */
-    public Real(
-        RealKey key,
-        int weight,
-        ForwardingMethod method,
-        long upperThreshold,
-        long lowerThreshold) {
-      this(key, weight, method, upperThreshold, lowerThreshold, Tunnel.ipip());
+      this(key, weight, method, 0, 0, Tunnel.ipip(), FullNat.PLAIN, Lost.NO);
     }
 
     /** This server, out of use while it is known not to serve. */

@@ -26,10 +26,6 @@ public record Trace(int last, List<Packet> packets, int missed) {
    * @param frames whether the bytes of the packets are wanted, too
    */
   public record Filter(ServiceTable.@Nullable Prefix host, int port, boolean frames) {
-    /** Without the bytes. */
-    public Filter(ServiceTable.@Nullable Prefix host, int port) {
-      this(host, port, false);
-    }
 
     /** Whether it lets a packet through. */
     public boolean matches(Packet p) {

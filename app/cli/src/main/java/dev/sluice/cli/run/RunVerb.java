@@ -4,8 +4,10 @@ import dev.sluice.cli.command.RunSettings;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.process.RunOptions.LogTarget;
+import dev.sluice.diagnose.otherdaemons.SnmpOption;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
+import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
@@ -110,6 +112,8 @@ public final class RunVerb implements Verb {
         line.hasMatchedOption("--keep-plane"),
         line.matchedOptionValue("-i", (String) null),
         true,
-        RunSettings.endpoint("--api", line.matchedOptionValue("--api", (String) null)));
+        RunSettings.endpoint("--api", line.matchedOptionValue("--api", (String) null)),
+        SnmpOption.NONE,
+        List.of());
   }
 }

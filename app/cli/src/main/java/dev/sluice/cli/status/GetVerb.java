@@ -91,20 +91,7 @@ public final class GetVerb implements Verb {
       if (objects.size() > 1) {
         out.println(object);
       }
-      String lines =
-          switch (object) {
-            case "services" -> text.serviceLines();
-            case "reals" -> text.reals();
-            case "vrrp" -> text.vrrp();
-            case "instances" -> text.instances();
-            case "groups" -> text.groups();
-            case "scripts" -> text.scripts();
-            case "trackers" -> text.trackers();
-            case "vips" -> text.vips();
-            case "bfd" -> text.bfd();
-            case "peers" -> text.peers();
-            default -> text.checks();
-          };
+      String lines = text.lines(object);
       out.print(lines.isEmpty() ? "  none\n" : lines);
     }
   }

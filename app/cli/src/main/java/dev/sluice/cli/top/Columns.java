@@ -5,7 +5,7 @@ import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.StatusReport.Check;
 import dev.sluice.api.status.StatusReport.Real;
-import dev.sluice.cli.status.StatusText;
+import dev.sluice.cli.status.ServiceText;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.top.Line.Span;
 import dev.sluice.cli.top.Line.Style;
@@ -194,7 +194,7 @@ final class Columns {
       case Row.OfService(ServiceLine s) -> s.trouble();
       case Row.OfServer(String _, Real r) -> {
         Check check = r.check();
-        yield StatusText.pause(r) + (check == null ? "not checked" : StatusText.evidence(check));
+        yield ServiceText.pause(r) + (check == null ? "not checked" : ServiceText.evidence(check));
       }
     };
   }

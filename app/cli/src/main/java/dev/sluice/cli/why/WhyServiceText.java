@@ -5,7 +5,7 @@ import dev.sluice.api.status.ServerTrouble;
 import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.StatusReport.Service;
 import dev.sluice.api.why.WhyService;
-import dev.sluice.cli.status.StatusText;
+import dev.sluice.cli.status.ServiceText;
 import dev.sluice.cli.text.TroubleText;
 import dev.sluice.diagnose.symptom.DropVerdict;
 import dev.sluice.linux.Addresses;
@@ -123,9 +123,9 @@ final class WhyServiceText {
     return s.persistence() == 0 || s.reals().size() < 2
         ? ""
         : "  persistent "
-            + StatusText.persistence(s)
+            + ServiceText.persistence(s)
             + ": a client returns to its previous server; all clients from one "
-            + (StatusText.isByHost(s)
+            + (ServiceText.isByHost(s)
                 ? "address, as behind NAT or a proxy,"
                 : "/" + s.clientPrefix())
             + " are one client\n";
@@ -172,7 +172,7 @@ final class WhyServiceText {
         s.state() != ServiceCondition.DEGRADED
             && s.reals().stream().anyMatch(r -> r.drain() != null);
     return unusable || drained
-        ? ServerTrouble.of(StatusText.serviceName(s), s).stream()
+        ? ServerTrouble.of(ServiceText.serviceName(s), s).stream()
             .map(p -> TroubleText.remedyLine(p.remedy()))
             .collect(Collectors.joining())
         : "";

@@ -49,7 +49,7 @@ class ReadmeStatusTest {
   void theSampleIsPartOfTheScreen() throws IOException {
     StatusReport report = Api.from(StatusReport.class, REPORT);
     StatusReport.Service service = report.services().getFirst();
-    var problem = ServerTrouble.of(StatusText.serviceName(service), service).getFirst();
+    var problem = ServerTrouble.of(ServiceText.serviceName(service), service).getFirst();
     var screen = new ByteArrayOutputStream();
     try (var out = new PrintStream(screen, false, StandardCharsets.UTF_8)) {
       new StatusText(

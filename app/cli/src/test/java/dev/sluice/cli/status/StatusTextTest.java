@@ -310,14 +310,14 @@ public class StatusTextTest {
   @Test
   void lists() {
     var text = new StatusText(REPORT, NOW, false);
-    assertThat(text.checks())
+    assertThat(text.lines("checks"))
         .isEqualTo(
             """
               10.1.0.11:443  of 192.0.2.10:443/tcp  passes  4d   HTTP_GET: 200 for / (4.1 ms)
               10.1.0.13:443  of 192.0.2.10:443/tcp  fails   41s  HTTP_GET: 503 for /, expected 200 (12.0 ms)
             """);
-    assertThat(text.reals().lines()).hasSize(3);
-    assertThat(text.serviceLines().lines()).hasSize(2);
+    assertThat(text.lines("reals").lines()).hasSize(3);
+    assertThat(text.lines("services").lines()).hasSize(2);
   }
 
   @Test

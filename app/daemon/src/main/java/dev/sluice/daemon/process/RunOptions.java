@@ -42,96 +42,6 @@ public record RunOptions(
     SnmpOption snmp,
     List<Path> childPidFiles) {
 
-  /** Options without SNMP's. */
-  public RunOptions(
-      @Nullable Path configFile,
-      RuntimeDir runtimeDir,
-      @Nullable PlaneKind plane,
-      String xdpMode,
-      System.Logger.Level logLevel,
-      LogTarget logTarget,
-      boolean vrrp,
-      boolean checkers,
-      @Nullable Path pidFile,
-      boolean keepPlane,
-      @Nullable String configId,
-      boolean bfd,
-      @Nullable InetSocketAddress api) {
-    this(
-        configFile,
-        runtimeDir,
-        plane,
-        xdpMode,
-        logLevel,
-        logTarget,
-        vrrp,
-        checkers,
-        pidFile,
-        keepPlane,
-        configId,
-        bfd,
-        api,
-        SnmpOption.NONE,
-        List.of());
-  }
-
-  /** Options without an address for HTTP. */
-  public RunOptions(
-      @Nullable Path configFile,
-      RuntimeDir runtimeDir,
-      @Nullable PlaneKind plane,
-      String xdpMode,
-      System.Logger.Level logLevel,
-      LogTarget logTarget,
-      boolean vrrp,
-      boolean checkers,
-      @Nullable Path pidFile,
-      boolean keepPlane,
-      @Nullable String configId,
-      boolean bfd) {
-    this(
-        configFile,
-        runtimeDir,
-        plane,
-        xdpMode,
-        logLevel,
-        logTarget,
-        vrrp,
-        checkers,
-        pidFile,
-        keepPlane,
-        configId,
-        bfd,
-        null);
-  }
-
-  /** Options with BFD, and without a configuration id. */
-  public RunOptions(
-      @Nullable Path configFile,
-      RuntimeDir runtimeDir,
-      @Nullable PlaneKind plane,
-      String xdpMode,
-      System.Logger.Level logLevel,
-      LogTarget logTarget,
-      boolean vrrp,
-      boolean checkers,
-      @Nullable Path pidFile,
-      boolean keepPlane) {
-    this(
-        configFile,
-        runtimeDir,
-        plane,
-        xdpMode,
-        logLevel,
-        logTarget,
-        vrrp,
-        checkers,
-        pidFile,
-        keepPlane,
-        null,
-        true);
-  }
-
   /** {@code --plane}. */
   public enum PlaneKind {
     AUTO,
@@ -163,7 +73,12 @@ public record RunOptions(
         true,
         true,
         null,
-        false);
+        false,
+        null,
+        true,
+        null,
+        SnmpOption.NONE,
+        List.of());
   }
 
   /** Describes another daemon of this machine that runs our VRRP instances; null: there is none. */

@@ -23,7 +23,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -106,7 +105,10 @@ final class LinkForecast {
           .orElse(new TrackerReading.Unknown());
     }
     var key = new Key(tracked.source(), tracked.name());
-    return switch (readings.getOrDefault(key, new TrackerReading.Pending())) { case TrackerReading.Up up -> up; case TrackerReading.Down down -> down; case TrackerReading.Pending _ ->
+    return switch (readings.getOrDefault(key, new TrackerReading.Pending())) {
+      case TrackerReading.Up up -> up;
+      case TrackerReading.Down down -> down;
+      case TrackerReading.Pending _ ->
           tracked.weight() == 0 ? new TrackerReading.Unknown() : new TrackerReading.Up();
       default -> new TrackerReading.Unknown();
     };

@@ -2,14 +2,14 @@ package dev.sluice.daemon.reload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.vrrp.machine.TrackerReading;
-import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.api.rollout.Links;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.machine.EffectivePriority.Source;
+import dev.sluice.vrrp.machine.TrackerReading;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -50,7 +50,7 @@ class LinkForecastTest {
   }
 
   private Links links(String next) {
-    
+
     var instance =
         new VrrpSnapshot.Instance(
             "web",
@@ -76,7 +76,16 @@ class LinkForecastTest {
             List.of(),
             List.of(
                 new VrrpSnapshot.Tracker(
-                    Source.PROCESS, "nginx", 0, false, TrackerReading.of(!fault), 0, "", 0, fault, false)),
+                    Source.PROCESS,
+                    "nginx",
+                    0,
+                    false,
+                    TrackerReading.of(!fault),
+                    0,
+                    "",
+                    0,
+                    fault,
+                    false)),
             VrrpSnapshot.Election.none(),
             new VrrpSnapshot.Lease(0, false),
             new VrrpSnapshot.Adverts(true, 0, 0));

@@ -241,14 +241,7 @@ public final class AddressTable {
 
   /** The clients are another director's, so this one sends them nothing of its own accord. */
   private static ServiceTable.Service quiet(ServiceTable.Service s) {
-    return !s.features().probesIdle()
-        ? s
-        : new ServiceTable.Service(
-            s.key(),
-            s.scheduling(),
-            s.persistence(),
-            s.features().withProbesIdle(false),
-            s.reals());
+    return !s.features().probesIdle() ? s : s.with(s.features().withProbesIdle(false));
   }
 
   /**
@@ -270,10 +263,7 @@ public final class AddressTable {
     InetAddress address = service.key().address();
     var self = new ServiceTable.Prefix(address, address.getAddress().length * 8);
     ServiceTable.Features f = service.features();
-    return new ServiceTable.Service(
-        service.key(),
-        service.scheduling(),
-        service.persistence(),
+    return service.with(
         new ServiceTable.Features(
             f.onePacket(),
             f.engine(),
@@ -282,7 +272,6 @@ public final class AddressTable {
             new ServiceTable.Access(List.of(self), List.of()),
             f.newConnections(),
             f.synProxy(),
-            Force.ALWAYS),
-        service.reals());
+            Force.ALWAYS));
   }
 }

@@ -101,7 +101,7 @@ public final class PassiveChecks {
   public static ServiceTable.Service without(ServiceTable.Service s, Set<RealKey> servers) {
     List<ServiceTable.Real> reals =
         s.reals().stream().map(r -> servers.contains(r.key()) ? r.asLost() : r).toList();
-    return new ServiceTable.Service(s.key(), s.scheduling(), s.persistence(), s.features(), reals);
+    return s.withReals(reals);
   }
 
   /** The services with {@code passive_check}. */

@@ -189,7 +189,7 @@ public final class ServiceCatalog {
         s.reals().stream()
             .filter(r -> r.lost() != ServiceTable.Lost.FAILED || !finishing.contains(r.key()))
             .toList();
-    return new ServiceTable.Service(s.key(), s.scheduling(), s.persistence(), s.features(), reals);
+    return s.withReals(reals);
   }
 
   /** Grows when a pool changes in a way that the table does not show. */

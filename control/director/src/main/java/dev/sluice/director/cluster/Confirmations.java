@@ -17,7 +17,6 @@ import dev.sluice.sync.SharedChange.Item;
 import dev.sluice.sync.SharedChanges;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
-import dev.sluice.sync.machine.Greeting;
 import dev.sluice.sync.machine.Timing;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -81,12 +81,7 @@ public sealed interface JournalEvent {
   record Discovery(DiscoveryEvent event) implements JournalEvent {}
 
   /** Something about a virtual service. */
-  record Pool(PoolEvent event, ServerNames names) implements JournalEvent {
-    /** Of a service and a server without names. */
-    public Pool(PoolEvent event) {
-      this(event, ServerNames.NONE);
-    }
-  }
+  record Pool(PoolEvent event, ServerNames names) implements JournalEvent {}
 
   /**
    * A try of a check failed and decided nothing; logged with {@code log_all_failures}.

@@ -24,7 +24,6 @@ import dev.sluice.sync.DrainStanding;
 import dev.sluice.sync.SiteState;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
-import dev.sluice.sync.machine.Greeting;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -192,9 +191,7 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
   private List<String> unreachable() {
     return now.peers().all().stream()
         .filter(peer ->
-            peer.summary() == null
-                && peer.taking().stage() == Stage.APART
-                && !peer.isItself())
+            peer.summary() == null && peer.taking().stage() == Stage.APART && !peer.isItself())
         .map(peer -> Addresses.text(peer.address()))
         .toList();
   }

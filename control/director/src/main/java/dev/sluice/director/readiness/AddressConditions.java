@@ -36,11 +36,6 @@ public final class AddressConditions {
       boolean serves,
       boolean proven,
       Fallback fallback) {
-    /** One without a fallback. */
-    public Service(
-        VirtualServer.Key key, boolean inPlane, boolean quorate, boolean serves, boolean proven) {
-      this(key, inPlane, quorate, serves, proven, Fallback.NONE);
-    }
 
     public static Service of(
         ServiceTable.Service service,

@@ -180,7 +180,9 @@ class PausesTest {
           new Input.Handshakes(
               Map.of(
                   WEB,
-                  List.of(new Plane.Handshakes(TWO, n, 0), new Plane.Handshakes(THREE, n, n)))));
+                  List.of(
+                      new Plane.Handshakes(TWO, n, 0, 0, n, 0, 0, 0, 0),
+                      new Plane.Handshakes(THREE, n, n, 0, n, 0, 0, 0, 0)))));
       director.pass(1_000);
     }
     assertThat(director.view().silent(WEB, TWO)).isTrue();

@@ -46,7 +46,8 @@ class RefusedDatagramsTest {
   }
 
   private void failOnce() {
-    var outcome = new CheckOutcome(false, null, "connection refused", 0, -1, 0, CheckOutcome.Failure.REFUSED);
+    var outcome =
+        new CheckOutcome(false, null, "connection refused", 0, -1, 0, CheckOutcome.Failure.REFUSED);
     director.give(
         new Input.Checked(
             new CheckResult(

@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.testing.Blocks;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Table;
@@ -113,7 +116,11 @@ class TableAgreementTest {
     var same = peer(List.of(WHOLE.told()));
     assertThat(SufficientTables.everywhere(List.of(WHOLE), same)).containsExactly(WHOLE.key());
     List<Real> limited =
-        THREE.stream().map(r -> new Real(r.key(), 1, ForwardingMethod.DR, 100, 0)).toList();
+        THREE.stream()
+            .map(r ->
+                new Real(
+                    r.key(), 1, ForwardingMethod.DR, 100, 0, Tunnel.ipip(), FullNat.PLAIN, Lost.NO))
+            .toList();
     List<Real> nat = THREE.stream().map(r -> new Real(r.key(), 1, ForwardingMethod.NAT)).toList();
     for (TableDigest other :
         List.of(

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.NameLookup;
+import dev.sluice.director.readiness.AddressConditions.Fallback;
 import dev.sluice.director.readiness.AddressConditions.Service;
 import dev.sluice.director.testing.Blocks;
 import dev.sluice.lvs.Plane;
@@ -20,12 +21,15 @@ import org.junit.jupiter.api.Test;
 
 /** An address is withdrawn only where nobody is served. */
 class AddressConditionsTest {
-  private static final Service GOOD = new Service(key(80), true, true, true, true);
-  private static final Service SORRY = new Service(key(81), true, false, true, false);
-  private static final Service FEW = new Service(key(85), true, false, true, true);
-  private static final Service DEAD = new Service(key(82), true, false, false, true);
-  private static final Service LEFT_OUT = new Service(key(83), false, true, true, true);
-  private static final Service UNCHECKED = new Service(key(84), true, true, true, false);
+  private static final Service GOOD = new Service(key(80), true, true, true, true, Fallback.NONE);
+  private static final Service SORRY =
+      new Service(key(81), true, false, true, false, Fallback.NONE);
+  private static final Service FEW = new Service(key(85), true, false, true, true, Fallback.NONE);
+  private static final Service DEAD = new Service(key(82), true, false, false, true, Fallback.NONE);
+  private static final Service LEFT_OUT =
+      new Service(key(83), false, true, true, true, Fallback.NONE);
+  private static final Service UNCHECKED =
+      new Service(key(84), true, true, true, false, Fallback.NONE);
 
   private final NameLookup names = Blocks.noNames();
 

@@ -24,7 +24,7 @@ class AddressHealthTest {
     return new Service(
         new VirtualServer.Key(VIP, port, Protocol.TCP),
         presumed ? List.of(Hold.FIRST_CHECK) : List.of(),
-        new OwnServers(2, 2, true, false));
+        new OwnServers(2, 2, true, false, List.of()));
   }
 
   private static SiteReport.Address health(Order order, boolean ofAll, Service... services) {
@@ -48,7 +48,7 @@ class AddressHealthTest {
 
   @Test
   void theRemedyForTooFewServersLeadsBeyondTheStatus() {
-    var none = Map.of(service(80, false).key(), new OwnServers(0, 2, false, true));
+    var none = Map.of(service(80, false).key(), new OwnServers(0, 2, false, true, List.of()));
     assertThat(SiteConditions.quorum("north", none, false, Blocks.noNames()).remedy())
         .endsWith("'sluice why service 198.51.100.10:80/tcp'");
   }

@@ -339,15 +339,14 @@ public final class ReceivingLink {
     SyncSnapshot.Absence known = contact.absence();
     Instant since = known == null ? host.instant() : known.since();
     boolean own = reason.equals(Greeting.ITSELF);
- var absence = new SyncSnapshot.Absence(name, site, since, attempt.incompatible, own);
-publish(new Contact(true, null, absence));
+    var absence = new SyncSnapshot.Absence(name, site, since, attempt.incompatible, own);
+    publish(new Contact(true, null, absence));
     if (!stopped && before != Stage.APART) {
       host.onEvent(new SyncEvent.PeerLost(address, reason));
     }
     boolean worked = before == Stage.IN_STEP && Timing.lasted(host.nanos() - attempt.beganNanos);
     failures = worked ? 0 : failures + 1;
-    return own ? Timing.BEFORE_ASKING_ITSELF
-        : Timing.beforeAttempt(failures, chance);
+    return own ? Timing.BEFORE_ASKING_ITSELF : Timing.beforeAttempt(failures, chance);
   }
 
   /** The peer is no longer wanted, so the end of its connection is no loss. */

@@ -118,11 +118,11 @@ class IncompleteCopyTest implements Transport {
 
   @Test
   void aClashLastsUntilAFullCopyHasNone() throws IOException {
-    round(new Entered(0, 0, 0, 1));
+    round(new Entered(0, 0, 0, 1, 0));
     assertThat(said.gap()).isEqualTo(Gap.PORTS);
 
     awaitRetry(20);
-    round(new Entered(0, 0, 0, 0));
+    round(new Entered(0, 0, 0, 0, 0));
     assertThat(way().isInSync()).as("the same clash again").isFalse();
     assertThat(way().shortfall()).as("holds back no move").isNull();
     assertThat(events).hasOnlyElementsOfType(SyncEvent.Warning.class);

@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -106,7 +105,8 @@ final class TrackerStates {
 
   /** Takes the state of a file, of processes, of a program or of a BFD session. */
   void set(Source source, String name, TrackerReading reading, int processes, String evidence) {
-    Reported before = reported.put(new Key(source, name), new Reported(reading, processes, evidence));
+    Reported before =
+        reported.put(new Key(source, name), new Reported(reading, processes, evidence));
     if (before == null || !before.reading().equals(reading)) {
       if (source == Source.PROGRAM) {
         boolean up = reading instanceof TrackerReading.Up;
@@ -161,7 +161,10 @@ final class TrackerStates {
   }
 
   private int processes(Tracked tracked) {
-    Reported known = tracked.source() == Source.PROCESS ? reported.get(new Key(Source.PROCESS, tracked.name())) : null;
+    Reported known =
+        tracked.source() == Source.PROCESS
+            ? reported.get(new Key(Source.PROCESS, tracked.name()))
+            : null;
     return known == null ? 0 : known.processes();
   }
 
@@ -185,7 +188,8 @@ final class TrackerStates {
               tracked.name(),
               tracked.weight(),
               tracked.reverse(),
-              reading, processes(tracked),
+              reading,
+              processes(tracked),
               evidence(tracked),
               verdict.term(),
               verdict.fault() != null,

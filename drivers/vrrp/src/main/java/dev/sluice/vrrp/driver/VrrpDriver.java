@@ -171,7 +171,8 @@ public final class VrrpDriver implements AutoCloseable {
   /** Passes on whether the wanted number of a {@code vrrp_track_process}'s processes runs. */
   public void processes(String name, boolean up, int running, String evidence) {
     if (!stopping.get()) {
-      loop.execute(() -> engine.reading(Source.PROCESS, name, TrackerReading.of(up), running, evidence));
+      loop.execute(
+          () -> engine.reading(Source.PROCESS, name, TrackerReading.of(up), running, evidence));
     }
   }
 

@@ -202,7 +202,11 @@ final class VrrpEngine implements AutoCloseable {
   }
 
   void reading(
-      EffectivePriority.Source source, String name, TrackerReading reading, int processes, String evidence) {
+      EffectivePriority.Source source,
+      String name,
+      TrackerReading reading,
+      int processes,
+      String evidence) {
     readings.set(source, name, reading, processes, evidence);
     rearm();
   }

@@ -132,14 +132,10 @@ public interface ConnectionStore {
    *     templates that fill the table; a sender whose table is no larger evicts such entries, too
    */
   record Entered(int taken, int unknown, int homeless, int clashed, int recycled) {
-    /** Without evictions. */
-    public Entered(int taken, int unknown, int homeless, int clashed) {
-      this(taken, unknown, homeless, clashed, 0);
-    }
 
     /** Without clashes. */
     public Entered(int taken, int unknown, int homeless) {
-      this(taken, unknown, homeless, 0);
+      this(taken, unknown, homeless, 0, 0);
     }
   }
 }

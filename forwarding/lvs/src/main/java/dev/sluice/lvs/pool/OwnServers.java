@@ -25,11 +25,6 @@ public record OwnServers(int serving, int all, boolean quorate, boolean borrows,
     spared = List.copyOf(spared);
   }
 
-  /** While no site is drained. */
-  public OwnServers(int serving, int all, boolean quorate, boolean borrows) {
-    this(serving, all, quorate, borrows, List.of());
-  }
-
   /**
    * Counts them; null: the director has no site.
    *

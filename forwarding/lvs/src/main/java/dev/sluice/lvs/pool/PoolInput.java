@@ -18,12 +18,7 @@ public sealed interface PoolInput {
    *
    * @param announce {@code rs_init_notifies}: servers that count as alive at once are announced
    */
-  record Started(boolean announce) implements PoolInput {
-    /** Without a word about the servers. */
-    public Started() {
-      this(false);
-    }
-  }
+  record Started(boolean announce) implements PoolInput {}
 
   /**
    * The state of a checker. May be repeated; a verdict about a checker that is not configured (any
@@ -52,31 +47,7 @@ public sealed interface PoolInput {
       long verifiedNanos,
       long returnedNanos,
       boolean refusing)
-      implements PoolInput {
-    /** One of a check that has just been made. */
-    public Verdict(
-        ServiceTable.RealKey real,
-        int index,
-        Checker checker,
-        boolean decided,
-        boolean up,
-        boolean turning,
-        @Nullable Integer dynamicWeight,
-        String evidence) {
-      this(
-          real,
-          index,
-          checker,
-          decided,
-          up,
-          turning,
-          dynamicWeight,
-          evidence,
-          decided && !turning ? Long.MAX_VALUE : Check.NEVER,
-          Check.NEVER,
-          false);
-    }
-  }
+      implements PoolInput {}
 
   /**
    * Whether servers are up on the master. It applies to those that this director has not checked
@@ -111,17 +82,7 @@ public sealed interface PoolInput {
    */
   record Reconfigured(
       VirtualServer desired, boolean announce, boolean checked, Set<ServiceTable.RealKey> added)
-      implements PoolInput {
-    /** With running checks, and no server added by an operator. */
-    public Reconfigured(VirtualServer desired, boolean announce) {
-      this(desired, announce, true, Set.of());
-    }
-
-    /** Without a word about new servers. */
-    public Reconfigured(VirtualServer desired) {
-      this(desired, false);
-    }
-  }
+      implements PoolInput {}
 
   /** A reload dropped the service. */
   record Removed() implements PoolInput {}

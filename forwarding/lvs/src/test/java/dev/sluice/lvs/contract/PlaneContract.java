@@ -15,6 +15,7 @@ import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServerChoice;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.scheduler.SchedulerKind;
@@ -491,13 +492,17 @@ public abstract class PlaneContract {
     return new ServiceTable(
         List.of(
             new ServiceTable.Service(
-                WEB, ServiceTable.Scheduling.of("rr"), persistence, List.of(reals))));
+                WEB,
+                ServiceTable.Scheduling.of("rr"),
+                persistence,
+                Features.NONE,
+                List.of(reals))));
   }
 
   @Test
   void aServerAtItsUpperThresholdGetsNothingNew() {
     try (Subject s = open()) {
-      Real limited = new Real(real(12, 1).key(), 1, ForwardingMethod.DR, 1, 0);
+      Real limited = SampleServers.of(real(12, 1).key(), 1, ForwardingMethod.DR, 1, 0);
       s.apply(table(WEB, "rr", List.of(real(11, 1), limited)));
       assertThat(s.tcp(20000, SYN)).isEqualTo(12);
       assertThat(s.tcp(20000, ACK)).isEqualTo(12);

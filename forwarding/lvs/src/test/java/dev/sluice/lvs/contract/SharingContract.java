@@ -10,6 +10,7 @@ import static dev.sluice.lvs.contract.PlaneContract.real;
 import static dev.sluice.lvs.contract.PlaneContract.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
@@ -88,6 +89,7 @@ public abstract class SharingContract {
             policy,
             ServiceTable.Access.EVERYBODY,
             0,
+            SynProxy.OFF,
             Force.ALWAYS);
     return new ServiceTable(
         List.of(new ServiceTable.Service(WEB, "rr", List.of(reals)).with(features)));

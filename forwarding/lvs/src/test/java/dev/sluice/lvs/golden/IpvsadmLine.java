@@ -9,6 +9,7 @@ import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
+import dev.sluice.lvs.contract.SampleServers;
 import java.net.InetAddress;
 import java.util.List;
 
@@ -83,7 +84,7 @@ public record IpvsadmLine(List<String> words) {
 
   /** {@code -r} with all that belongs to it. */
   public Real real() {
-    return new Real(
+    return SampleServers.of(
         server(),
         Integer.parseInt(after("-w", "1")),
         has("-m") ? ForwardingMethod.NAT : has("-i") ? ForwardingMethod.TUN : ForwardingMethod.DR,

@@ -20,7 +20,7 @@ class AdminStateTest extends PoolFixture {
     if (admin != null) {
       reals.set(real - 1, reals.get(real - 1).in(admin));
     }
-    return feed(new PoolInput.Reconfigured(written.with(reals)));
+    return feed(SampleInputs.reconfigured(written.with(reals)));
   }
 
   private List<Lost> why() {

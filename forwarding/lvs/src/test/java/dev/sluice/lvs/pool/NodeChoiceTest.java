@@ -119,14 +119,14 @@ class NodeChoiceTest extends PoolFixture {
               null));
     }
     pool = ServicePool.of(setup.service().with(servers), now);
-    feed(new PoolInput.Started());
+    feed(new PoolInput.Started(false));
   }
 
   private String check(int node, String finds) {
     return finds.startsWith("new")
         ? ""
         : feed(
-            new PoolInput.Verdict(
+            SampleInputs.verdict(
                 new ServiceTable.RealKey(ip("10.0.0." + node), 80),
                 0,
                 healthz(),

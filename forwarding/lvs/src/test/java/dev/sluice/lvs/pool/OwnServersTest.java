@@ -31,9 +31,9 @@ class OwnServersTest extends PoolFixture {
     assertThat(down(1)).isEqualTo("down1");
     assertThat(down(2)).isEqualTo("down2 borrow1");
     assertThat(table()).isEqualTo("3:1 4:1 5:1");
-    assertThat(pool.ownServers()).isEqualTo(new OwnServers(1, 3, true, true));
+    assertThat(pool.ownServers()).isEqualTo(new OwnServers(1, 3, true, true, List.of()));
     assertThat(down(3)).isEqualTo("down3");
-    assertThat(pool.ownServers()).isEqualTo(new OwnServers(0, 3, false, true));
+    assertThat(pool.ownServers()).isEqualTo(new OwnServers(0, 3, false, true, List.of()));
     assertThat(up(1) + " " + up(2)).isEqualTo("up1 up2 own2");
     assertThat(table()).as("they keep their clients").isEqualTo("1:1 2:1 4:0 5:0");
   }

@@ -33,7 +33,7 @@ class PassiveCheckTest {
     for (int i = 0; i < opened.length; i++) {
       opened[i] += begun[i];
       established[i] += answered[i];
-      totals.add(new Handshakes(real(i + 1), opened[i], established[i]));
+      totals.add(new Handshakes(real(i + 1), opened[i], established[i], 0, opened[i], 0, 0, 0, 0));
     }
     PassiveCheck.Step step = check.look(totals, LIMIT, now);
     check = step.next();

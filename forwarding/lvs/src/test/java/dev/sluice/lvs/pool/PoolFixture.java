@@ -100,7 +100,7 @@ abstract class PoolFixture {
 
   String start() {
     pool = ServicePool.of(setup.service(), now);
-    return feed(new PoolInput.Started());
+    return feed(new PoolInput.Started(false));
   }
 
   String feed(PoolInput input) {
@@ -120,7 +120,7 @@ abstract class PoolFixture {
 
   String verdict(int real, int index, boolean up, boolean turning, @Nullable Integer weight) {
     return feed(
-        new PoolInput.Verdict(
+        SampleInputs.verdict(
             new RealKey(ip("10.0.0." + real), 80),
             index,
             checker(index, setup.alpha),

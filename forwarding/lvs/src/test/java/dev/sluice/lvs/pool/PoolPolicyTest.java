@@ -100,7 +100,7 @@ class PoolPolicyTest extends PoolFixture {
     start();
     down(2);
     setup.checkers = 0;
-    assertThat(feed(new PoolInput.Reconfigured(setup.service()))).isEqualTo("up2");
+    assertThat(feed(SampleInputs.reconfigured(setup.service()))).isEqualTo("up2");
     assertThat(table()).isEqualTo("1:10 2:1 3:10");
   }
 

@@ -11,20 +11,20 @@ class PoolReloadTest extends PoolFixture {
     start();
     down(1);
     setup.weights = new int[] {1, 4};
-    assertThat(feed(new PoolInput.Reconfigured(setup.service()))).isEqualTo("down3");
+    assertThat(feed(SampleInputs.reconfigured(setup.service()))).isEqualTo("down3");
     assertThat(table()).isEqualTo("2:4");
     assertThat(states()).isEqualTo("degraded down unchecked");
     setup.quorum = 5;
-    assertThat(feed(new PoolInput.Reconfigured(setup.service()))).isEqualTo("quorum-4/5");
+    assertThat(feed(SampleInputs.reconfigured(setup.service()))).isEqualTo("quorum-4/5");
     setup.sorry = true;
-    assertThat(feed(new PoolInput.Reconfigured(setup.service()))).isEqualTo("sorry9");
+    assertThat(feed(SampleInputs.reconfigured(setup.service()))).isEqualTo("sorry9");
     assertThat(table()).isEqualTo("9:1");
     setup.sorryAddress = "10.0.0.8";
-    assertThat(feed(new PoolInput.Reconfigured(setup.service()))).isEqualTo("unsorry9 sorry8");
+    assertThat(feed(SampleInputs.reconfigured(setup.service()))).isEqualTo("unsorry9 sorry8");
     setup.sorry = false;
-    assertThat(feed(new PoolInput.Reconfigured(setup.service()))).isEqualTo("unsorry8");
+    assertThat(feed(SampleInputs.reconfigured(setup.service()))).isEqualTo("unsorry8");
     assertThat(table()).isEqualTo("2:4");
-    assertThat(feed(new PoolInput.Reconfigured(setup.service()))).isEmpty();
+    assertThat(feed(SampleInputs.reconfigured(setup.service()))).isEmpty();
   }
 
   @Test
@@ -33,7 +33,7 @@ class PoolReloadTest extends PoolFixture {
     start();
     verdict(1, 1, false, false, null);
     setup.checkers = 1;
-    assertThat(feed(new PoolInput.Reconfigured(setup.service()))).isEqualTo("up1");
+    assertThat(feed(SampleInputs.reconfigured(setup.service()))).isEqualTo("up1");
     // A verdict about the checker that has gone is late news.
     assertThat(verdict(1, 1, false, false, null)).isEmpty();
   }
@@ -45,7 +45,7 @@ class PoolReloadTest extends PoolFixture {
     down(2);
     setup.alpha = true;
     setup.checkers = 2;
-    assertThat(feed(new PoolInput.Reconfigured(setup.service()))).isEmpty();
+    assertThat(feed(SampleInputs.reconfigured(setup.service()))).isEmpty();
     assertThat(table()).isEqualTo("1:1 3:1");
     // Server 2 keeps the old failure until the changed checker has its own verdict.
     assertThat(up(2)).isEmpty();

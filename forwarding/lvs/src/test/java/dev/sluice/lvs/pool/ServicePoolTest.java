@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Servers that fail and return, their weights and states. */
@@ -35,7 +36,8 @@ class ServicePoolTest extends PoolFixture {
     assertThat(feed(new PoolInput.Started(true))).isEqualTo("up1 up2 up3 start+3/1");
     assertThat(feed(new PoolInput.Started(true))).isEmpty();
     setup.weights = new int[] {1, 1, 1, 1};
-    assertThat(feed(new PoolInput.Reconfigured(setup.service(), true))).isEqualTo("up4");
+    assertThat(feed(new PoolInput.Reconfigured(setup.service(), true, true, Set.of())))
+        .isEqualTo("up4");
     setup.alpha = true;
     pool = ServicePool.of(setup.service(), now);
     assertThat(feed(new PoolInput.Started(true))).isEmpty();
@@ -102,7 +104,7 @@ class ServicePoolTest extends PoolFixture {
       setup.checkers = 1 + random.nextInt(2);
       setup.policy = random.nextBoolean() ? null : POLICY;
       ServicePool asked = ServicePool.of(setup.service(), now);
-      ServicePool silent = asked.on(new PoolInput.Started(), now).pool();
+      ServicePool silent = asked.on(new PoolInput.Started(false), now).pool();
       asked = silent.on(new PoolInput.Tick(), now).pool();
       for (int step = random.nextInt(12); step >= 0; step--) {
         now += 400_000_000L;
@@ -124,7 +126,7 @@ class ServicePoolTest extends PoolFixture {
           new PoolInput.Unusable(
               random.nextBoolean() ? Map.of() : Map.of(real, Diagnosis.of("far")));
       default ->
-          new PoolInput.Verdict(
+          SampleInputs.verdict(
               real,
               index,
               checker(index, setup.alpha),

@@ -38,7 +38,7 @@ class WeightArithmeticTest {
 
   private static Member withVerdict(Member m, int index, boolean up, @Nullable Integer weight) {
     var verdict =
-        new PoolInput.Verdict(
+        SampleInputs.verdict(
             new RealKey(ADDRESS, 80),
             index,
             m.checks().get(index).checker(),

@@ -87,11 +87,7 @@ final class EndedServers {
   }
 
   private static ServiceTable.Service keeping(ServiceTable.Service s, Set<Server> kept) {
-    return new ServiceTable.Service(
-        s.key(),
-        s.scheduling(),
-        s.persistence(),
-        s.features(),
+    return s.withReals(
         s.reals().stream()
             .map(real ->
                 kept.contains(new Server(s.key(), real.key())) ? real.as(Lost.DRAINED) : real)

@@ -2,6 +2,7 @@ package dev.sluice.plane.ipvs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.linux.KernelVersion;
 import dev.sluice.lvs.ServiceTable;
@@ -43,6 +44,7 @@ class IpvsLimitsTest {
             plain.lostServer(),
             new ServiceTable.Access(List.of(), List.of(net)),
             0,
+            SynProxy.OFF,
             plain.force());
     assertThat(verdict(GRE.with(guarded), "6.1.0")).contains("access lists", "nftables");
   }

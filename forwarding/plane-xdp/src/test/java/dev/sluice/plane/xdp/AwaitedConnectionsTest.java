@@ -3,6 +3,7 @@ package dev.sluice.plane.xdp;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.lab.Command;
@@ -103,7 +104,8 @@ class AwaitedConnectionsTest {
 
   private ServiceTable table(LostServer lost, Real... servers) {
     var features =
-        new Features(false, null, Timeouts.PLANE, lost, Access.EVERYBODY, 0, Force.ALWAYS);
+        new Features(
+            false, null, Timeouts.PLANE, lost, Access.EVERYBODY, 0, SynProxy.OFF, Force.ALWAYS);
     var key = Rig.key(Protocol.TCP, family.vip, 80);
     return new ServiceTable(
         List.of(
@@ -314,8 +316,8 @@ class AwaitedConnectionsTest {
       assertThat(connect(loser, 2).port()).isEqualTo(ours.port());
       Segment theirs = connect(loser, 3);
 
-      assertThat(share(loser, winner)).isEqualTo(new Entered(1, 0, 0, 1));
-      assertThat(share(loser, winner)).isEqualTo(new Entered(1, 0, 0, 0));
+      assertThat(share(loser, winner)).isEqualTo(new Entered(1, 0, 0, 1, 0));
+      assertThat(share(loser, winner)).isEqualTo(new Entered(1, 0, 0, 0, 0));
       assertThat(send(winner, request(2, Frame.ACK)).passed(hook)).as("to be reset").isTrue();
       assertThat(forward(winner, request(1, Frame.ACK)).port()).isEqualTo(ours.port());
       assertThat(forward(winner, request(3, Frame.ACK)).port()).isEqualTo(theirs.port());
@@ -335,7 +337,7 @@ class AwaitedConnectionsTest {
       var _ = forward(winner, ours.answer(501, 101, Frame.RST));
       assertThat(connect(loser, 2).port()).isEqualTo(ours.port());
 
-      assertThat(share(loser, winner)).isEqualTo(new Entered(1, 0, 0, 0));
+      assertThat(share(loser, winner)).isEqualTo(new Entered(1, 0, 0, 0, 0));
       assertThat(forward(winner, request(2, Frame.ACK)).port()).isEqualTo(ours.port());
       assertThat(Rig.ip(forward(winner, ours.answer(501, 101, Frame.ACK)).to()))
           .isEqualTo(Rig.ip(family.clients + 2));

@@ -2,6 +2,7 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
@@ -164,6 +165,7 @@ class CapacityCheckTest {
             LostServer.PLANE,
             new Access(clients, List.of()),
             0,
+            SynProxy.OFF,
             ServiceTable.Force.ALWAYS);
     return new Service(
         service.key(), Scheduling.of("rr"), Persistence.NONE, features, service.reals());

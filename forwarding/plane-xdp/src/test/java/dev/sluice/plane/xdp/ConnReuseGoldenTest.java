@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.lvs.Plane.Connection;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.Scheduling;
@@ -64,7 +65,9 @@ class ConnReuseGoldenTest {
       Persistence persistence = name.contains("-p60") ? new Persistence(60, 32) : Persistence.NONE;
       rig.apply(
           new ServiceTable(
-              List.of(new ServiceTable.Service(Rig.WEB, Scheduling.of("rr"), persistence, reals))));
+              List.of(
+                  new ServiceTable.Service(
+                      Rig.WEB, Scheduling.of("rr"), persistence, Features.NONE, reals))));
       String server = "";
       for (String[] packet : packets) {
         int flags = flags(packet[4].substring(2));

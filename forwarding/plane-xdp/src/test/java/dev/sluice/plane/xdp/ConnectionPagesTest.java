@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.lvs.Plane.Connection;
 import dev.sluice.lvs.Plane.Page;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.plane.xdp.Rig.Hook;
@@ -38,7 +39,11 @@ class ConnectionPagesTest {
           new ServiceTable(
               List.of(
                   new ServiceTable.Service(
-                      Rig.WEB, Scheduling.of("rr"), new Persistence(300, 32), Rig.reals(1, 1)))));
+                      Rig.WEB,
+                      Scheduling.of("rr"),
+                      new Persistence(300, 32),
+                      Features.NONE,
+                      Rig.reals(1, 1)))));
       assertThat(pages(rig, false)).isEmpty();
       for (int client = 1; client <= CLIENTS; client++) {
         for (int port = 1; port <= PORTS; port++) {

@@ -4,6 +4,7 @@ import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.linux.process.RealTime;
@@ -16,6 +17,7 @@ import dev.sluice.lvs.ServiceTable.LostServer;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.ServiceTable.Timeouts;
+import dev.sluice.lvs.contract.SampleServers;
 import dev.sluice.plane.xdp.layout.Event;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
@@ -71,7 +73,7 @@ class CoresTest {
   private static List<ServiceTable.Real> servers(int count, long upper) {
     return IntStream.range(0, count)
         .mapToObj(i ->
-            new ServiceTable.Real(
+            SampleServers.of(
                 Rig.real(11 + i, 1).key(), 1 + i % 4, Rig.real(11, 1).method(), upper, 0))
         .toList();
   }
@@ -123,7 +125,7 @@ class CoresTest {
   void burstsThatAreShorterThanARoundGoOnWhereTheLastOneEnded() {
     List<ServiceTable.Real> servers =
         Stream.of(Rig.real(11, 20_001), Rig.real(12, 10_000))
-            .map(r -> new ServiceTable.Real(r.key(), r.weight(), r.method(), 9_000_000, 0))
+            .map(r -> SampleServers.of(r.key(), r.weight(), r.method(), 9_000_000, 0))
             .toList();
     var together = new Phaser(2);
     try (Rig rig = rig()) {
@@ -223,7 +225,14 @@ class CoresTest {
     int limit = 150_000;
     var features =
         new Features(
-            false, null, Timeouts.PLANE, LostServer.PLANE, Access.EVERYBODY, limit, Force.ALWAYS);
+            false,
+            null,
+            Timeouts.PLANE,
+            LostServer.PLANE,
+            Access.EVERYBODY,
+            limit,
+            SynProxy.OFF,
+            Force.ALWAYS);
     var service =
         new ServiceTable.Service(
             Rig.WEB, Scheduling.of("rr"), Persistence.NONE, features, servers(2, 0));

@@ -149,7 +149,7 @@ class FastStepTest {
     Random random = new Random(SEED);
     try (Rig rig = open()) {
       if (traced) {
-        Trace _ = rig.plane.trace(new Trace.Filter(null, 1), -1);
+        Trace _ = rig.plane.trace(new Trace.Filter(null, 1, false), -1);
       }
       MemorySegment streaks = rig.plane.maps().map("streaks").mmap();
       double now = 1000;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.connection.ConnectionState;
@@ -60,6 +61,7 @@ class FollowingBackupTest {
                     Rig.key(Protocol.TCP, "192.0.2.10", STICKY_PORT),
                     Scheduling.of("rr"),
                     new Persistence(300, 32),
+                    Features.NONE,
                     Rig.reals(1, 1, 1)),
                 new ServiceTable.Service(Rig.DNS, "rr", Rig.reals(1, 1, 1)))));
     return rig;

@@ -16,6 +16,7 @@ import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lab.Command;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.Ports;
@@ -211,7 +212,8 @@ class FtpTest {
 
   private static ServiceTable.Service service(
       RedispatchRig r, VirtualServer.Key key, Real... servers) {
-    return new ServiceTable.Service(key, Scheduling.of("rr"), r.persistence, List.of(servers));
+    return new ServiceTable.Service(
+        key, Scheduling.of("rr"), r.persistence, Features.NONE, List.of(servers));
   }
 
   @Test

@@ -10,6 +10,7 @@ import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.contract.SampleServers;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.layout.Verdict;
 import java.lang.foreign.Arena;
@@ -116,7 +117,9 @@ class FuzzTest {
       String vip, int port, String server, int serverPort, ForwardingMethod method, Tunnel tunnel) {
     RealKey key = new RealKey(Rig.ip(server), serverPort);
     return new ServiceTable.Service(
-        Rig.key(Protocol.TCP, vip, port), "rr", List.of(new Real(key, 1, method, 0, 0, tunnel)));
+        Rig.key(Protocol.TCP, vip, port),
+        "rr",
+        List.of(SampleServers.of(key, 1, method, 0, 0, tunnel)));
   }
 
   private static void fuzz(Hook hook, Frames kind, int first, int end) {

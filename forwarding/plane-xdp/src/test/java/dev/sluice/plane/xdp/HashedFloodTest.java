@@ -8,8 +8,10 @@ import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
+import dev.sluice.lvs.contract.SampleServers;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.layout.Verdict;
 import java.util.ArrayList;
@@ -194,14 +196,19 @@ class HashedFloodTest {
   private static Stream<ServiceTable.Service> whoRemember() {
     VirtualServer.Key web = Rig.WEB;
     Real server = Rig.real(11, 1);
-    Real limited = new Real(server.key(), 1, ForwardingMethod.DR, 1_000_000, 0, Tunnel.ipip());
+    Real limited =
+        SampleServers.of(server.key(), 1, ForwardingMethod.DR, 1_000_000, 0, Tunnel.ipip());
     return Stream.of(
         new ServiceTable.Service(web, "rr", List.of(server)),
         new ServiceTable.Service(web, "mh", List.of(limited)),
         new ServiceTable.Service(
             web, "mh", List.of(new Real(server.key(), 1, ForwardingMethod.NAT))),
         new ServiceTable.Service(
-            web, ServiceTable.Scheduling.of("mh"), new Persistence(300, 32), List.of(server)));
+            web,
+            ServiceTable.Scheduling.of("mh"),
+            new Persistence(300, 32),
+            Features.NONE,
+            List.of(server)));
   }
 
   @ParameterizedTest

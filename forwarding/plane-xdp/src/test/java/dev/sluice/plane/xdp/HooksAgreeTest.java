@@ -6,8 +6,8 @@ import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.contract.SampleServers;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import java.util.ArrayList;
@@ -44,7 +44,9 @@ class HooksAgreeTest {
       int port = method == ForwardingMethod.NAT ? 8080 : 80;
       RealKey key = new RealKey(Rig.ip(server), port);
       return new ServiceTable.Service(
-          Rig.key(protocol, vip, 80), "rr", List.of(new Real(key, 1, method, 0, 0, tunnel)));
+          Rig.key(protocol, vip, 80),
+          "rr",
+          List.of(SampleServers.of(key, 1, method, 0, 0, tunnel)));
     }
 
     byte[] tcp(int port, int flags, int data) {

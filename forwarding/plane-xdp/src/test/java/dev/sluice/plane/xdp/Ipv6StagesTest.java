@@ -207,7 +207,7 @@ class Ipv6StagesTest {
   void aTraceThatMayMatchIpv6ShowsPacketsForNoService() {
     try (DetachedPlane plane = DetachedPlane.open(OPTIONS)) {
       BpfProgram tc = plane.tc();
-      var filter = new Trace.Filter(new Prefix(Rig.ip(CLIENT), 128), 0);
+      var filter = new Trace.Filter(new Prefix(Rig.ip(CLIENT), 128), 0, false);
       var _ = plane.plane().trace(filter, 0);
       var _ = Rig.run(tc, Ip6.frame(QUERY));
       assertThat(plane.plane().trace(filter, 0).packets())

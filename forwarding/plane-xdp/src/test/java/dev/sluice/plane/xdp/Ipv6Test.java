@@ -6,6 +6,7 @@ import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.plane.xdp.Rig.Hook;
@@ -137,6 +138,7 @@ class Ipv6Test {
                       WEB,
                       ServiceTable.Scheduling.of("rr"),
                       new ServiceTable.Persistence(300, 64),
+                      Features.NONE,
                       reals(80, ForwardingMethod.DR)))));
       int one = rig.send(hook, tcp("2001:db8:c::1", 1000, Frame.SYN)).server();
       int other = rig.send(hook, tcp("2001:db8:d::1", 1000, Frame.SYN)).server();

@@ -2,6 +2,7 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
@@ -46,7 +47,8 @@ class LostServerTest {
       LostServer lost,
       Real... r) {
     Features features =
-        new Features(false, null, Timeouts.PLANE, lost, Access.EVERYBODY, 0, Force.ALWAYS);
+        new Features(
+            false, null, Timeouts.PLANE, lost, Access.EVERYBODY, 0, SynProxy.OFF, Force.ALWAYS);
     return new ServiceTable(
         List.of(
             new ServiceTable.Service(

@@ -8,6 +8,7 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.Plane.RealCounters;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -94,6 +95,7 @@ class MigrationTest {
             Rig.key(Protocol.TCP, VIP, 83),
             Scheduling.of("rr"),
             new Persistence(300, 32),
+            Features.NONE,
             services.getFirst().reals()));
     services.add(new ServiceTable.Service(SERVERLESS, "rr", List.of()));
     return new ServiceTable(reversed ? services.reversed() : services);

@@ -222,7 +222,7 @@ class PortOwnershipTest {
     run(plane -> {
       plane.serve(1);
       Connection _ = Connection.open(plane, 1);
-      var all = new Trace.Filter(null, 0);
+      var all = new Trace.Filter(null, 0, false);
       Trace before = plane.rig.plane.trace(all, -1);
       assertThat(getsPort(plane, 2)).isFalse();
       assertThat(plane.rig.verdict(Verdict.NO_PORT)).isOne();

@@ -53,7 +53,7 @@ class RedispatchTest {
   private static final List<ForwardingMethod> ALL = List.of(DR, NAT, FULLNAT);
   private static final byte[] DATA = {'G', 'E', 'T', ' '};
   private static final int REFUSED = Frame.RST | Frame.ACK;
-  private static final Trace.Filter EVERYTHING = new Trace.Filter(null, 0);
+  private static final Trace.Filter EVERYTHING = new Trace.Filter(null, 0, false);
 
   private static @Nullable ForwardNet net;
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.Scheduling;
@@ -99,7 +100,9 @@ class ReloadEquivalenceTest {
   private static ServiceTable web(Persistence persistence) {
     List<Real> reals = List.of(Rig.real(11, 1), Rig.real(12, 1));
     return new ServiceTable(
-        List.of(new ServiceTable.Service(Rig.WEB, Scheduling.of("rr"), persistence, reals)));
+        List.of(
+            new ServiceTable.Service(
+                Rig.WEB, Scheduling.of("rr"), persistence, Features.NONE, reals)));
   }
 
   private static List<Integer> serversOfOneClient(Rig rig, int firstPort) {

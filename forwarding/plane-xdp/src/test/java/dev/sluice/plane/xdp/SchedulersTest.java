@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
+import dev.sluice.lvs.contract.SampleServers;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.options.Compatibility;
@@ -43,7 +45,8 @@ class SchedulersTest {
   private static ServiceTable web(Scheduling scheduling, List<Real> reals) {
     return new ServiceTable(
         List.of(
-            new ServiceTable.Service(Rig.WEB, scheduling, ServiceTable.Persistence.NONE, reals)));
+            new ServiceTable.Service(
+                Rig.WEB, scheduling, ServiceTable.Persistence.NONE, Features.NONE, reals)));
   }
 
   /** The servers, by the last byte of their address, of new connections that stay open. */
@@ -164,7 +167,7 @@ class SchedulersTest {
       for (int i = 1; i < 3000; i++) {
         RealKey key = new RealKey(Rig.ip("10.3." + i / 250 + "." + (i % 250 + 1)), 80);
         // A threshold makes wrr look at the servers one by one.
-        reals.add(new Real(key, i == 2999 ? 9 : 0, ForwardingMethod.DR, 100, 0));
+        reals.add(SampleServers.of(key, i == 2999 ? 9 : 0, ForwardingMethod.DR, 100, 0));
       }
       rig.apply(web(Scheduling.of(scheduler), reals));
       assertThat(open(rig, 0, 3)).containsOnly(2999 % 250 + 1);
@@ -192,7 +195,7 @@ class SchedulersTest {
   @Test
   void thresholdsHoldAcrossHandshakesAndExpiry() {
     try (Rig rig = Rig.open(like(Compatibility.SLUICE))) {
-      Real limited = new Real(Rig.real(11, 1).key(), 1, ForwardingMethod.DR, 2, 0);
+      Real limited = SampleServers.of(Rig.real(11, 1).key(), 1, ForwardingMethod.DR, 2, 0);
       rig.apply(web(Scheduling.of("rr"), List.of(limited, Rig.real(12, 1))));
       assertThat(open(rig, 0, 6)).containsExactly(11, 12, 11, 12, 12, 12);
       rig.plane.setClock(1000 + 300);
@@ -206,7 +209,7 @@ class SchedulersTest {
   @Test
   void aNewServerHasNoLimitOfAnother() {
     try (Rig rig = Rig.open(like(Compatibility.SLUICE))) {
-      Real limited = new Real(Rig.real(11, 1).key(), 1, ForwardingMethod.DR, 2, 0);
+      Real limited = SampleServers.of(Rig.real(11, 1).key(), 1, ForwardingMethod.DR, 2, 0);
       rig.apply(web(Scheduling.of("lc"), List.of(limited, Rig.real(12, 1))));
       assertThat(open(rig, 0, 6)).filteredOn(server -> server == 11).hasSize(2);
       rig.apply(web(Scheduling.of("lc"), List.of(Rig.real(12, 1))));

@@ -2,6 +2,7 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
@@ -20,6 +21,7 @@ import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.ServiceTable.Timeouts;
+import dev.sluice.lvs.contract.SampleServers;
 import dev.sluice.plane.xdp.Rig.Hook;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -77,6 +79,7 @@ class ServerQuestionFuzzTest {
               any(List.of(LostServer.values())),
               Access.EVERYBODY,
               random.nextInt(2) * 5,
+              SynProxy.OFF,
               Force.ALWAYS);
       all.add(
           new ServiceTable.Service(
@@ -97,7 +100,7 @@ class ServerQuestionFuzzTest {
     List<Real> reals = new ArrayList<>();
     for (int i = 11; i < 15; i++) {
       var key = new RealKey(Rig.ip(service.ipv6() ? "2001:db8:2::" + i : "10.2.0." + i), 0);
-      Real real = new Real(key, random.nextInt(4), method, random.nextInt(2) * 3L, 0);
+      Real real = SampleServers.of(key, random.nextInt(4), method, random.nextInt(2) * 3L, 0);
       if (random.nextInt(8) > 0) {
         reals.add(random.nextInt(5) == 0 ? real.asLost() : real);
       }

@@ -8,10 +8,12 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.lvs.ServerChoice;
 import dev.sluice.lvs.ServerChoice.Reason;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
+import dev.sluice.lvs.contract.SampleServers;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import java.util.ArrayList;
@@ -87,7 +89,9 @@ class ServerQuestionTest {
 
   private static ServiceTable web(Persistence persistence, List<Real> reals) {
     return new ServiceTable(
-        List.of(new ServiceTable.Service(Rig.WEB, Scheduling.of("rr"), persistence, reals)));
+        List.of(
+            new ServiceTable.Service(
+                Rig.WEB, Scheduling.of("rr"), persistence, Features.NONE, reals)));
   }
 
   @ParameterizedTest
@@ -98,7 +102,7 @@ class ServerQuestionTest {
       })
   void theNextConnectionGetsTheServerThatWasNamed(String scheduler) {
     try (Rig rig = Rig.open()) {
-      Real limited = new Real(Rig.real(14, 1).key(), 4, ForwardingMethod.DR, 3, 0);
+      Real limited = SampleServers.of(Rig.real(14, 1).key(), 4, ForwardingMethod.DR, 3, 0);
       for (List<Real> reals : List.of(Rig.reals(3, 1, 2), List.of(Rig.real(11, 1), limited))) {
         rig.apply(Rig.table(Rig.WEB, scheduler, reals));
         for (int port = 20000 + 100 * reals.size(); port % 100 < 20; port++) {

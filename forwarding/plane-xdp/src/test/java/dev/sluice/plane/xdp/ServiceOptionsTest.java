@@ -2,6 +2,7 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Access;
 import dev.sluice.lvs.ServiceTable.Features;
@@ -42,7 +43,8 @@ class ServiceOptionsTest {
   }
 
   private static Features access(Access access) {
-    return new Features(false, null, Timeouts.PLANE, LostServer.PLANE, access, 0, Force.ALWAYS);
+    return new Features(
+        false, null, Timeouts.PLANE, LostServer.PLANE, access, 0, SynProxy.OFF, Force.ALWAYS);
   }
 
   private static Prefix net(String address, int bits) {
@@ -117,6 +119,7 @@ class ServiceOptionsTest {
             LostServer.PLANE,
             Access.EVERYBODY,
             0,
+            SynProxy.OFF,
             Force.ALWAYS);
     try (Rig rig = Rig.open()) {
       rig.apply(table(own, Rig.reals(1, 1)));
@@ -145,7 +148,9 @@ class ServiceOptionsTest {
     "RESCHEDULE, false, FORWARD"
   })
   void lostConnections(LostServer lost, boolean expireNodest, Verdict.Action expected) {
-    var own = new Features(false, null, Timeouts.PLANE, lost, Access.EVERYBODY, 0, Force.ALWAYS);
+    var own =
+        new Features(
+            false, null, Timeouts.PLANE, lost, Access.EVERYBODY, 0, SynProxy.OFF, Force.ALWAYS);
     try (Rig rig = Rig.open()) {
       IpvsSysctls.Builder knobs = IpvsSysctls.IPVS.with();
       assertThat(knobs.set("expire_nodest_conn", expireNodest ? 1 : 0)).isTrue();
@@ -196,7 +201,14 @@ class ServiceOptionsTest {
   void aServiceTakesSoManyNewConnectionsASecondAndKeepsWhatIsOpen(Hook hook) {
     Features guarded =
         new Features(
-            false, null, Timeouts.PLANE, LostServer.PLANE, Access.EVERYBODY, 10, Force.ALWAYS);
+            false,
+            null,
+            Timeouts.PLANE,
+            LostServer.PLANE,
+            Access.EVERYBODY,
+            10,
+            SynProxy.OFF,
+            Force.ALWAYS);
     try (Rig rig = Rig.open()) {
       rig.apply(table(guarded, Rig.reals(1, 1)));
       for (int second = 0; second < 3; second++) {

@@ -58,7 +58,11 @@ class SharedConnectionsTest {
     List<Real> reals = services.getFirst().reals();
     services.add(
         new ServiceTable.Service(
-            Rig.key(Protocol.TCP, VIP, 83), Scheduling.of("rr"), new Persistence(300, 24), reals));
+            Rig.key(Protocol.TCP, VIP, 83),
+            Scheduling.of("rr"),
+            new Persistence(300, 24),
+            Features.NONE,
+            reals));
     services.add(
         new ServiceTable.Service(
             Rig.key(Protocol.UDP, VIP, 5060),
@@ -182,6 +186,7 @@ class SharedConnectionsTest {
                         s.key(),
                         new Scheduling("maglev", false, byPort),
                         s.persistence(),
+                        Features.NONE,
                         s.reals())
                     : s)
             .toList(),

@@ -6,6 +6,7 @@ import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.plane.xdp.Rig.Hook;
@@ -40,6 +41,7 @@ class StandbyTest {
                     STICKY,
                     ServiceTable.Scheduling.of("rr"),
                     new ServiceTable.Persistence(20, 24),
+                    Features.NONE,
                     Rig.reals(1, 1)))));
     backup.plane.timeouts(new ServiceTable.Timeouts(0, FIN_SECONDS, 0));
   }

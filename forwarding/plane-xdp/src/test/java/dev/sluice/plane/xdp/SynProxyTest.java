@@ -94,9 +94,9 @@ class SynProxyTest {
   @EnumSource
   void aServerHearsOfAClientThatHasAnsweredOnly(Hook hook) {
     try (Rig rig = open()) {
-      Trace before = rig.plane.trace(new Trace.Filter(null, 0), -1);
+      Trace before = rig.plane.trace(new Trace.Filter(null, 0, false), -1);
       Outcome answer = rig.send(hook, syn(1001));
-      assertThat(rig.plane.trace(new Trace.Filter(null, 0), before.last()).packets())
+      assertThat(rig.plane.trace(new Trace.Filter(null, 0, false), before.last()).packets())
           .extracting(Trace.Packet::verdict)
           .containsExactly("proxied");
       ByteBuffer cookie = ByteBuffer.wrap(answer.bytes());

@@ -25,7 +25,7 @@ class TraceTest {
   @ParameterizedTest
   @EnumSource
   void tracedPacketsShowVerdictAndServer(Hook hook) {
-    Filter one = new Filter(new Prefix(Rig.ip("198.51.100.7"), 32), 80);
+    Filter one = new Filter(new Prefix(Rig.ip("198.51.100.7"), 32), 80, false);
     try (Rig rig = Rig.open()) {
       rig.apply(
           Rig.table(
@@ -54,8 +54,8 @@ class TraceTest {
   @ParameterizedTest
   @EnumSource
   void eachWatcherHasHisPackets(Hook hook) {
-    Filter client = new Filter(new Prefix(Rig.ip("198.51.100.7"), 32), 0);
-    Filter port = new Filter(null, 81);
+    Filter client = new Filter(new Prefix(Rig.ip("198.51.100.7"), 32), 0, false);
+    Filter port = new Filter(null, 81, false);
     try (Rig rig = Rig.open()) {
       rig.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1)));
       int first = rig.plane.trace(client, -1).last();
@@ -79,7 +79,7 @@ class TraceTest {
       rig.apply(
           Rig.table(
               Rig.WEB, "rr", List.of(new Real(Rig.real(11, 1).key(), 1, ForwardingMethod.NAT))));
-      Trace before = rig.plane.trace(new Filter(null, 0), -1);
+      Trace before = rig.plane.trace(new Filter(null, 0, false), -1);
       var _ = rig.send(hook, Frame.tcp().from("198.51.100.7", 2).flags(Frame.SYN));
       Map<String, Long> counted = rig.plane.status().verdicts();
       var _ =
@@ -91,7 +91,7 @@ class TraceTest {
               .filter(v -> v.getValue() > counted.getOrDefault(v.getKey(), 0L))
               .map(Map.Entry::getKey)
               .collect(Collectors.joining());
-      assertThat(rig.plane.trace(new Filter(null, 0), before.last()).packets())
+      assertThat(rig.plane.trace(new Filter(null, 0, false), before.last()).packets())
           .extracting(Trace.Packet::verdict)
           .containsExactly(Verdict.FORWARDED.label(), verdict);
     }
@@ -100,7 +100,7 @@ class TraceTest {
   @ParameterizedTest
   @EnumSource
   void onlyTheNewestAreKept(Hook hook) {
-    Filter all = new Filter(null, 0);
+    Filter all = new Filter(null, 0, false);
     try (Rig rig = Rig.open()) {
       rig.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1)));
       Trace before = rig.plane.trace(all, -1);
@@ -137,7 +137,7 @@ class TraceTest {
                     ByteBuffer.wrap(sent, 0, Math.min(sent.length, Layout.TRACE_FRAME)),
                     sent.length));
         assertThat(seen.nanos()).isBetween(start, System.nanoTime());
-        assertThat(rig.plane.trace(new Filter(null, 0), before).packets().getFirst().frame())
+        assertThat(rig.plane.trace(new Filter(null, 0, false), before).packets().getFirst().frame())
             .isNull();
       }
     }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Tunnel;
-import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.contract.SampleServers;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.TunnelRecords;
@@ -43,7 +43,7 @@ class TunnelErrorTest {
         Rig.table(
             inner6 ? Rig.key(Rig.WEB.protocol(), VIP, 80) : Rig.WEB,
             "rr",
-            List.of(new Real(key, 1, ForwardingMethod.TUN, 0, 0, tunnel))));
+            List.of(SampleServers.of(key, 1, ForwardingMethod.TUN, 0, 0, tunnel))));
     new TunnelRecords(rig.plane.maps().tunnels).source(1, Rig.ip(director));
     byte[] segment = Ip6.tcp(CLIENT, 1000, VIP, 80, Frame.SYN, 400);
     byte[] sent =

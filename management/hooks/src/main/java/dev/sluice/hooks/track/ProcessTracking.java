@@ -259,7 +259,7 @@ final class ProcessTracking implements AutoCloseable {
 
   private void tell(Entry entry) {
     Quorum now = entry.quorum;
-sink.processes(entry.config.name(), now.up(), now.count(), now.evidence(entry.config));
+    sink.processes(entry.config.name(), now.up(), now.count(), now.evidence(entry.config));
   }
 
   private void arm() {

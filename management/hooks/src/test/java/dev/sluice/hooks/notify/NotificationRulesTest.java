@@ -8,6 +8,7 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.event.ServerNames;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.PoolEvent;
 import dev.sluice.vrrp.VrrpEvent;
@@ -197,7 +198,8 @@ class NotificationRulesTest {
 
     assertThat(
             notices.of(
-                new JournalEvent.Pool(new PoolEvent.RealDown(SERVICE, real, "refused", null))))
+                new JournalEvent.Pool(
+                    new PoolEvent.RealDown(SERVICE, real, "refused", null), ServerNames.NONE)))
         .extracting(Notification::alert)
         .containsExactly(
             new Alert(
@@ -212,23 +214,27 @@ class NotificationRulesTest {
     assertThat(
             lines(
                 notices,
-                new JournalEvent.Pool(new PoolEvent.RealDown(SERVICE, real, "refused", null))))
+                new JournalEvent.Pool(
+                    new PoolEvent.RealDown(SERVICE, real, "refused", null), ServerNames.NONE)))
         .containsExactly("RS [10.0.0.11]:tcp:8080 [10.0.0.1]:tcp:80 DOWN");
     assertThat(
             lines(
                 notices,
-                new JournalEvent.Pool(new PoolEvent.RealUp(SERVICE, real, "answers", null))))
+                new JournalEvent.Pool(
+                    new PoolEvent.RealUp(SERVICE, real, "answers", null), ServerNames.NONE)))
         .containsExactly("RS [10.0.0.11]:tcp:8080 [10.0.0.1]:tcp:80 UP");
     assertThat(
             lines(
                 notices,
                 new JournalEvent.Pool(
-                    new PoolEvent.QuorumLost(SERVICE, false, 0, 1, "below quorum", null))))
+                    new PoolEvent.QuorumLost(SERVICE, false, 0, 1, "below quorum", null),
+                    ServerNames.NONE)))
         .containsExactly("VS [10.0.0.1]:tcp:80 DOWN");
     assertThat(
             lines(
                 notices,
-                new JournalEvent.Pool(new PoolEvent.QuorumGained(SERVICE, false, 1, 1, null))))
+                new JournalEvent.Pool(
+                    new PoolEvent.QuorumGained(SERVICE, false, 1, 1, null), ServerNames.NONE)))
         .containsExactly("VS [10.0.0.1]:tcp:80 UP");
   }
 
@@ -270,7 +276,7 @@ class NotificationRulesTest {
     return Stream.of(
             new PoolEvent.RealDown(service, real, "refused", null),
             new PoolEvent.QuorumLost(service, false, 0, 1, "below quorum", null))
-        .flatMap(e -> lines(notices, new JournalEvent.Pool(e)).stream())
+        .flatMap(e -> lines(notices, new JournalEvent.Pool(e, ServerNames.NONE)).stream())
         .toList();
   }
 }

@@ -1,6 +1,5 @@
 package dev.sluice.report.dump;
 
-import dev.sluice.vrrp.machine.ScriptHealth;
 import dev.sluice.bfd.BfdState;
 import dev.sluice.config.model.script.Script;
 import dev.sluice.config.model.track.BfdInstance;
@@ -11,6 +10,7 @@ import dev.sluice.config.model.track.VrrpScript;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.vrrp.VrrpSnapshot;
+import dev.sluice.vrrp.machine.ScriptHealth;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;

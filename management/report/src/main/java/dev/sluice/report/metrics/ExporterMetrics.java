@@ -1,6 +1,5 @@
 package dev.sluice.report.metrics;
 
-import dev.sluice.vrrp.machine.ScriptHealth;
 import dev.sluice.api.ipvs.IpvsTable;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.VirtualAddress;
@@ -9,6 +8,7 @@ import dev.sluice.hooks.script.LongRunningScript;
 import dev.sluice.report.dump.DumpPhrases;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpSnapshot;
+import dev.sluice.vrrp.machine.ScriptHealth;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;

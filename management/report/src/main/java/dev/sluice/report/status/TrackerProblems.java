@@ -1,13 +1,13 @@
 package dev.sluice.report.status;
 
-import dev.sluice.vrrp.machine.TrackerReading;
-import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.vrrp.VrrpSnapshot.Instance;
 import dev.sluice.vrrp.VrrpSnapshot.Tracker;
 import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.machine.EffectivePriority.Source;
+import dev.sluice.vrrp.machine.TrackerReading;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,6 +1,5 @@
 package dev.sluice.report.status;
 
-import dev.sluice.api.OpenEnum;
 import dev.sluice.api.status.InstanceState;
 import dev.sluice.api.status.ScriptResult;
 import dev.sluice.api.status.StatusReport;

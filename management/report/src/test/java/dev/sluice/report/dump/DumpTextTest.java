@@ -2,7 +2,6 @@ package dev.sluice.report.dump;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.vrrp.machine.ScriptHealth;
 import dev.sluice.bfd.BfdSnapshot;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
@@ -12,6 +11,7 @@ import dev.sluice.director.testing.EveryInterface;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.machine.ScriptHealth;
 import io.avaje.json.mapper.JsonMapper;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -162,7 +162,8 @@ class DumpTextTest {
 
   private DumpInput input() throws IOException {
     Configuration configuration = configuration(resource("router.conf"));
-    var scripts = List.of(new VrrpSnapshot.Script("chk", ScriptHealth.Status.UP, "exit status 0", SINCE, 0));
+    var scripts =
+        List.of(new VrrpSnapshot.Script("chk", ScriptHealth.Status.UP, "exit status 0", SINCE, 0));
     var groups = List.of(new VrrpSnapshot.Group("G1", VrrpState.BACKUP, List.of("VI_2")));
     var instances =
         List.of(

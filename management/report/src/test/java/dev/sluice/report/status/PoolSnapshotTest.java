@@ -47,7 +47,7 @@ class PoolSnapshotTest {
           .getFirst();
 
   private static final ServicePool POOL =
-      ServicePool.of(SERVICE, 0).on(new PoolInput.Started(), 0).pool();
+      ServicePool.of(SERVICE, 0).on(new PoolInput.Started(false), 0).pool();
 
   private static CheckSnapshot check(int server, int index) {
     var real = SERVICE.realServers().get(server);

@@ -2,14 +2,12 @@ package dev.sluice.report.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.EnumSet;
-import dev.sluice.vrrp.machine.EffectivePriority.Source;
-import dev.sluice.api.status.TrackerKind;
 import dev.sluice.api.status.CheckState;
 import dev.sluice.api.status.InstanceState;
 import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.SessionState;
+import dev.sluice.api.status.TrackerKind;
 import dev.sluice.api.status.WayState;
 import dev.sluice.bfd.BfdState;
 import dev.sluice.check.CheckPhase;
@@ -18,7 +16,9 @@ import dev.sluice.lvs.pool.ServiceState;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -34,7 +34,9 @@ class StateNamesTest {
     assertCovers(ServerCondition.values(), RealState.values());
     assertCovers(CheckState.values(), CheckPhase.values());
     // A predecessor is a term of the priority, and no tracker.
-    assertCovers(TrackerKind.values(), EnumSet.complementOf(EnumSet.of(Source.PREDECESSOR)).toArray(Source[]::new));
+    assertCovers(
+        TrackerKind.values(),
+        EnumSet.complementOf(EnumSet.of(Source.PREDECESSOR)).toArray(Source[]::new));
   }
 
   private static void assertCovers(Enum<?>[] api, Enum<?>[] driver) {

@@ -2,9 +2,6 @@ package dev.sluice.report.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Locale;
-import dev.sluice.vrrp.machine.TrackerReading;
-import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Severity;
@@ -12,10 +9,13 @@ import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpSnapshot.Tracker;
 import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.machine.EffectivePriority.Source;
+import dev.sluice.vrrp.machine.TrackerReading;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -90,13 +90,25 @@ class TrackerProblemsTest {
     add(
         "web",
         VrrpState.BACKUP,
-        new Tracker(Source.valueOf(kind.toUpperCase(Locale.ROOT)), "x", weight, reverse, reading(standing), 0, "", term, false, false));
+        new Tracker(
+            Source.valueOf(kind.toUpperCase(Locale.ROOT)),
+            "x",
+            weight,
+            reverse,
+            reading(standing),
+            0,
+            "",
+            term,
+            false,
+            false));
     assertThat(problems()).hasSize(problems);
   }
 
   @Test
   void aProgramThatIsDownIsCriticalOnlyOnAMaster() {
-    var dead = new Tracker(Source.PROGRAM, "nginx", -5, false, reading("down"), 0, "refused", -5, false, false);
+    var dead =
+        new Tracker(
+            Source.PROGRAM, "nginx", -5, false, reading("down"), 0, "refused", -5, false, false);
     add("mail", VrrpState.BACKUP, dead);
     assertThat(problems()).extracting(Problem::severity).containsExactly(Severity.WARNING);
     add("web", VrrpState.MASTER, dead);
@@ -113,7 +125,18 @@ class TrackerProblemsTest {
 
   @Test
   void aTrackerOfSeveralInstancesIsOneProblemThatNamesTheMaster() {
-    var dead = new Tracker(Source.PROCESS, "nginx", -5, false, reading("down"), 0, "0 processes", -5, false, false);
+    var dead =
+        new Tracker(
+            Source.PROCESS,
+            "nginx",
+            -5,
+            false,
+            reading("down"),
+            0,
+            "0 processes",
+            -5,
+            false,
+            false);
     add("mail", VrrpState.BACKUP, dead);
     add("web", VrrpState.MASTER, dead);
     assertThat(problems())

@@ -12,6 +12,7 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServerChoice;
 import dev.sluice.lvs.ServerChoice.Reason;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
@@ -29,7 +30,11 @@ class WhichAnswersTest {
 
   private static ServiceTable.Service service(String scheduler) {
     return new ServiceTable.Service(
-        WEB, new Scheduling(scheduler, false, true), new Persistence(300, 24), List.of());
+        WEB,
+        new Scheduling(scheduler, false, true),
+        new Persistence(300, 24),
+        Features.NONE,
+        List.of());
   }
 
   private static Choosing asked(ServerChoice choice, ServiceTable.@Nullable Service service) {

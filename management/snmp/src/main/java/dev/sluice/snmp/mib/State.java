@@ -1,6 +1,5 @@
 package dev.sluice.snmp.mib;
 
-import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -8,6 +7,7 @@ import dev.sluice.snmp.subject.Setting;
 import dev.sluice.snmp.subject.Subject;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

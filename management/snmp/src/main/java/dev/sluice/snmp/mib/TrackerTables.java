@@ -1,8 +1,5 @@
 package dev.sluice.snmp.mib;
 
-import dev.sluice.vrrp.machine.ScriptHealth;
-import dev.sluice.vrrp.machine.TrackerReading;
-import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.bfd.BfdState;
 import dev.sluice.config.model.track.BfdInstance;
 import dev.sluice.config.model.track.TrackFile;
@@ -15,6 +12,9 @@ import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.snmp.agentx.Value;
 import dev.sluice.vrrp.VrrpSnapshot;
+import dev.sluice.vrrp.machine.EffectivePriority.Source;
+import dev.sluice.vrrp.machine.ScriptHealth;
+import dev.sluice.vrrp.machine.TrackerReading;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -147,7 +147,9 @@ final class TrackerTables {
     static <T> Rows<Tracked<T>> all(
         State state, Source source, List<T> written, Function<T, String> name) {
       return Rows.numbered(
-          written.stream().map(o -> new Tracked<>(o, state.tracker(source, name.apply(o)))).toList());
+          written.stream()
+              .map(o -> new Tracked<>(o, state.tracker(source, name.apply(o))))
+              .toList());
     }
   }
 
@@ -231,6 +233,7 @@ final class TrackerTables {
         .column(11, p -> Values.micros(p.written.terminateDelay()))
         .column(12, p -> Value.truth(p.written.fullCommand()))
         .column(13, p -> Values.number(p.seen == null ? 0 : p.seen.processes()))
-        .column(14, p -> Value.truth(p.seen != null && p.seen.reading() instanceof TrackerReading.Up));
+        .column(
+            14, p -> Value.truth(p.seen != null && p.seen.reading() instanceof TrackerReading.Up));
   }
 }

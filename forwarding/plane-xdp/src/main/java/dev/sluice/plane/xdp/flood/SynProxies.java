@@ -164,12 +164,7 @@ public final class SynProxies {
   }
 
   private static ServiceTable.Service withEach(ServiceTable.Service s, UnaryOperator<Real> change) {
-    return new ServiceTable.Service(
-        s.key(),
-        s.scheduling(),
-        s.persistence(),
-        s.features(),
-        s.reals().stream().map(change).toList());
+    return s.withReals(s.reals().stream().map(change).toList());
   }
 
   /** Servers that were added since the file was read may be of any kind. */
