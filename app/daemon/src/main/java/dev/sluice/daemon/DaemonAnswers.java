@@ -125,14 +125,17 @@ final class DaemonAnswers implements DaemonApi {
       case Request.ShowConfiguration(@Nullable String search) ->
           asked(network, e -> Answer.of(e.configuration(search)));
       case Request.Text(List<String> command) -> asked(network, e -> text(command, e));
-      case Request.Metrics(boolean exporterNames) ->
-          asked(network, e -> Answer.ofText(out -> e.metrics(exporterNames, out)));
-      case Request.Services(@Nullable IpvsKey only, boolean templates) ->
-          asked(network, e -> Answer.of(e.services(only, templates)));
+      case Request.Metrics _ -> asked(network, e -> Answer.ofText(out -> e.metrics(false, out)));
+      case Request.ExporterMetrics _ ->
+          asked(network, e -> Answer.ofText(out -> e.metrics(true, out)));
+      case Request.Services(@Nullable IpvsKey only) ->
+          asked(network, e -> Answer.of(e.services(only, false)));
+      case Request.Templates(@Nullable IpvsKey only) ->
+          asked(network, e -> Answer.of(e.services(only, true)));
       case Request.ProbeVips(var probes) ->
           asked(network, _ -> Answer.of(VipProbes.send(probes, inspect(r -> r.rollout().vips()))));
-      case Request.Revise(var rollout) ->
-          asked(network, e -> Answer.of(e.parts.revisions.revise(rollout)));
+      case Request.Revise revise ->
+          asked(network, e -> Answer.of(e.parts.revisions.revise(revise.rollout())));
       case Request.DiffPeers _ -> asked(network, e -> Answer.of(e.drift()));
       case Request.Connections _ -> asked(network, e -> Answer.of(e.connections()));
       case Request.Change(var changes) -> asked(network, e -> Answer.of(e.ipvsChange(changes)));
@@ -145,8 +148,10 @@ final class DaemonAnswers implements DaemonApi {
       case Request.Site(String name, DirectorOrder order) ->
           asked(network, e -> e.move(new Order.DrainSite(name, order)));
       case Request.Wait(ServerWait wait) -> asked(network, e -> e.await(wait));
-      case Request.Trace(TraceQuestion question) -> asked(network, e -> e.trace(question));
-      case Request.Which(WhichQuestion question) -> asked(network, e -> e.which(question));
+      case Request.Trace(TraceQuestion question) ->
+          asked(network, e -> new PacketAnswers(e).trace(question));
+      case Request.Which(WhichQuestion question) ->
+          asked(network, e -> new PacketAnswers(e).which(question));
       case Request.Events(EventQuestion question) ->
           asked(network, e -> Answer.of(e.events(question)));
     };

@@ -21,8 +21,6 @@ import dev.sluice.api.status.Overview;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.TrafficHistory;
 import dev.sluice.api.token.Tokens;
-import dev.sluice.api.trace.TraceQuestion;
-import dev.sluice.api.trace.WhichQuestion;
 import dev.sluice.api.why.WhyAnswer;
 import dev.sluice.config.ConfigText;
 import dev.sluice.config.LoadResult;
@@ -42,21 +40,16 @@ import dev.sluice.director.port.Order;
 import dev.sluice.linux.ObjectNames;
 import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.linux.state.StateFile;
-import dev.sluice.lvs.PlaneException;
-import dev.sluice.lvs.ServiceTable;
 import dev.sluice.report.dump.DumpInput;
 import dev.sluice.report.history.EarlierEvents;
 import dev.sluice.report.history.Failovers;
 import dev.sluice.report.history.ProblemHistory;
 import dev.sluice.report.source.Version;
-import dev.sluice.report.status.Choosing;
 import dev.sluice.report.status.KubernetesReports;
 import dev.sluice.report.status.OverviewReports;
 import dev.sluice.report.status.RowMemory;
 import dev.sluice.report.status.ServiceSnapshots;
 import dev.sluice.report.status.StatusReports;
-import dev.sluice.report.status.Tracing;
-import dev.sluice.report.status.WhichAnswers;
 import dev.sluice.report.status.WhyReports;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -173,39 +166,6 @@ final class EngineAnswers implements CommandTexts.Subject {
     parts.plane.await(CoreThread.CHANGE_MILLIS);
     return parts.growth.command(
         () -> parts.changes.carryOut(changes), ServiceChangesAnswer::refused);
-  }
-
-  /** The fate of the packets that somebody watches, or the reason why it is not known. */
-  Answer trace(TraceQuestion question) {
-    parts.plane.await(CoreThread.CHANGE_MILLIS);
-    return core.ask(
-        CoreThread.ANSWER_MILLIS,
-        () -> {
-          try {
-            return Answer.of(Tracing.answer(parts.services.plane(), view.names(), question));
-          } catch (PlaneException | IllegalArgumentException e) {
-            return Answer.of(new Failure(String.valueOf(e.getMessage())));
-          }
-        });
-  }
-
-  /** The server that a client would get, or the reason why it is not known. */
-  Answer which(WhichQuestion question) {
-    parts.plane.await(CoreThread.CHANGE_MILLIS);
-    try {
-      Choosing asked =
-          core.ask(CoreThread.ANSWER_MILLIS, () -> Choosing.of(parts.services, question));
-      ServiceTable.Service service = asked.service();
-      StatusReport.Service state =
-          service == null
-              ? null
-              : core.ask(
-                  CoreThread.ANSWER_MILLIS,
-                  () -> new ServiceSnapshots(parts.services, core).state(service.key()));
-      return Answer.of(WhichAnswers.of(asked, status("").vrrp(), state));
-    } catch (PlaneException | IllegalArgumentException e) {
-      return Answer.of(new Failure(String.valueOf(e.getMessage())));
-    }
   }
 
   /** Waits for real servers, on the caller's thread. */

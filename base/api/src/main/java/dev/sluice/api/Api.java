@@ -3,6 +3,8 @@ package dev.sluice.api;
 import dev.sluice.api.problem.Severity;
 import dev.sluice.api.problem.Subject;
 import io.avaje.json.JsonAdapter;
+import io.avaje.json.JsonException;
+import io.avaje.json.JsonReader;
 import io.avaje.json.JsonWriter;
 import io.avaje.jsonb.Jsonb;
 import java.io.FilterOutputStream;
@@ -62,6 +64,16 @@ public final class Api {
    */
   public static <T> T read(Class<T> type, InputStream json) throws IOException {
     return JSONB.type(type).fromJson(json.readAllBytes());
+  }
+
+  /** The name of an object's first field, from the start of its JSON; null: it has none. */
+  public static @Nullable String firstField(byte[] start) {
+    try (JsonReader reader = JSONB.reader(start)) {
+      reader.beginObject();
+      return reader.hasNextField() ? reader.nextField() : null;
+    } catch (JsonException _) {
+      return null;
+    }
   }
 
   /** The writer of JSON closes its stream, and a client's connection goes on. */

@@ -9,9 +9,6 @@ import io.avaje.jsonb.Json;
  */
 @Json
 public record Failure(String error) {
-  /** The text that each such answer begins with, and no other one. */
-  public static final String HEAD = "{\"error\":";
-
   /** How the sentence begins when a daemon is older than the command that asks it. */
   public static final String UNKNOWN = "the daemon knows no request";
 

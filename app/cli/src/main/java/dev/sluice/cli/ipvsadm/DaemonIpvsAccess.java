@@ -40,8 +40,8 @@ final class DaemonIpvsAccess implements IpvsAccess {
 
   @Override
   public IpvsTable services(@Nullable IpvsKey only, boolean templates) {
-    return ask(
-        new Request.Services(only, templates), IpvsTable.class, k -> k.services(only, templates));
+    Request request = templates ? new Request.Templates(only) : new Request.Services(only);
+    return ask(request, IpvsTable.class, k -> k.services(only, templates));
   }
 
   @Override

@@ -100,7 +100,7 @@ final class LocalMachine implements Machine {
     StatusReport status = DaemonQuestion.ask(runtime, new Request.Status(), StatusReport.class);
     if (!status.services().isEmpty() && status.plane().interfaces().isEmpty()) {
       // This one waits for a plane that is loading, whose failure would come too late otherwise.
-      var _ = DaemonQuestion.ask(runtime, daemon -> daemon.ask(new Request.Services(null, false)));
+      var _ = DaemonQuestion.ask(runtime, daemon -> daemon.ask(new Request.Services(null)));
       status = DaemonQuestion.ask(runtime, new Request.Status(), StatusReport.class);
     }
     return Health.of(status);
@@ -272,7 +272,7 @@ final class LocalMachine implements Machine {
 
   @Override
   public void revise(Revision rollout) {
-    var _ = DaemonQuestion.ask(runtime, new Request.Revise(rollout), KnownRevisions.class);
+    var _ = DaemonQuestion.ask(runtime, new Request.Revise(rollout.line()), KnownRevisions.class);
   }
 
   @Override

@@ -30,7 +30,7 @@ public final class MetricsVerb implements Verb {
         context.runtime(),
         daemon -> {
           boolean exporterNames = line.hasMatchedOption(EXPORTER_NAMES);
-          daemon.copyText(new Request.Metrics(exporterNames), context.terminal().out());
+          daemon.copyText(Request.Metrics.of(exporterNames), context.terminal().out());
           return ExitCode.OK;
         });
   }

@@ -1,5 +1,6 @@
 package dev.sluice.api.config;
 
+import dev.sluice.api.ChangeAnswer;
 import io.avaje.jsonb.Json;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,8 @@ public record ReloadAnswer(
     int errors,
     List<String> changes,
     @Nullable String reason,
-    List<String> fileFaults) {
+    List<String> fileFaults)
+    implements ChangeAnswer {
   public ReloadAnswer {
     // A daemon may be older than the command.
     fileFaults = fileFaults == null ? List.of() : fileFaults;
@@ -43,6 +45,11 @@ public record ReloadAnswer(
     int more = changes.size() - CHANGES_SHOWN;
     return String.join(", ", changes.subList(0, Math.min(CHANGES_SHOWN, changes.size())))
         + (more > 0 ? " and " + more + " more" : "");
+  }
+
+  @Override
+  public @Nullable String refusal() {
+    return inForce() || result == ReloadOutcome.POSSIBLE ? null : String.valueOf(reason);
   }
 
   /** The same with other changes. */

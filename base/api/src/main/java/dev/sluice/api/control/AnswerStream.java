@@ -4,7 +4,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /**
  * The answers on a connection, one after the other: the stream ends where an answer's line does.
@@ -30,13 +30,12 @@ final class AnswerStream extends InputStream {
     over = false;
   }
 
-  /** Whether the answer begins with this; to be asked before any of it is read. */
-  boolean begins(String ascii) throws IOException {
-    while (end - at < ascii.length() && (end == at || buffer[end - 1] != '\n')) {
+  /** At most so many bytes from the start of the answer, which stay to be read. */
+  byte[] peek(int most) throws IOException {
+    while (end - at < most && (end == at || buffer[end - 1] != '\n')) {
       fill();
     }
-    int most = Math.min(end - at, ascii.length());
-    return ascii.equals(new String(buffer, at, most, StandardCharsets.US_ASCII));
+    return Arrays.copyOfRange(buffer, at, Math.min(end, at + most));
   }
 
   /**

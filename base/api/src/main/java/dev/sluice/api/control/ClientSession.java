@@ -2,9 +2,9 @@ package dev.sluice.api.control;
 
 import dev.sluice.api.Answer;
 import dev.sluice.api.Failure;
-import dev.sluice.api.input.RequestReader;
 import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.request.Request;
+import dev.sluice.api.request.RequestLine;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -132,9 +132,9 @@ final class ClientSession {
   }
 
   private void answer(String line, Sending out) throws IOException {
-    RequestReader.Received asked;
+    RequestLine asked;
     try {
-      asked = RequestReader.read(line);
+      asked = RequestLine.read(line);
     } catch (IllegalArgumentException e) {
       out.fail(String.valueOf(e.getMessage()));
       return;

@@ -27,6 +27,9 @@ public final class ControlClient {
   /** The service file of the packages. */
   private static final Path UNIT = Path.of("/usr/lib/systemd/system/sluice.service");
 
+  /** Enough of an answer for the name of its first field. */
+  private static final int PEEK_BYTES = 64;
+
   private ControlClient() {}
 
   /** No answer from a daemon; the message says why and what to do. */
@@ -178,10 +181,8 @@ public final class ControlClient {
         throws NoDaemonException, RefusedException {
       try {
         in.next();
-        send(
-            (Api.requestJson(RequestLine.of(request, network)) + "\n")
-                .getBytes(StandardCharsets.UTF_8));
-        if (in.begins(Failure.HEAD)) {
+        send((new RequestLine(request, network).toJson() + "\n").getBytes(StandardCharsets.UTF_8));
+        if (isFailure()) {
           throw new RefusedException(Api.read(Failure.class, in));
         }
         return reading.read(in);
@@ -191,6 +192,11 @@ public final class ControlClient {
       } catch (IOException e) {
         throw unanswered(request, e);
       }
+    }
+
+    /** Whether the answer that comes is a {@link Failure}; others are copied while they arrive. */
+    private boolean isFailure() throws IOException {
+      return "error".equals(Api.firstField(in.peek(PEEK_BYTES)));
     }
 
     private NoDaemonException unanswered(Request request, IOException e) {
@@ -222,7 +228,7 @@ public final class ControlClient {
         throw e;
       } catch (IOException e) {
         // A daemon that has ended the connection has said why.
-        if (!in.begins(Failure.HEAD)) {
+        if (!isFailure()) {
           throw e;
         }
       }

@@ -74,7 +74,7 @@ public final class ControlServer implements AutoCloseable {
             monitors,
             limits.forLooking(),
             (request, network) ->
-                request instanceof Request.Look
+                request.operation().right().isForMonitors()
                     ? daemon.answer(request, network)
                     : refusal(request, group, monitors)));
   }

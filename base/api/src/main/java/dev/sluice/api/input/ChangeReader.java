@@ -1,5 +1,7 @@
 package dev.sluice.api.input;
 
+import dev.sluice.api.config.Candidate;
+import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
@@ -32,7 +34,7 @@ public final class ChangeReader {
   }
 
   /** Who gives an order, as one short line; null: unknown. */
-  static @Nullable String author(Fields in) {
+  public static @Nullable String author(Fields in) {
     String by = in.optionalText("by");
     return by == null ? null : Names.oneLine(by, MAX_AUTHOR_LENGTH);
   }
@@ -105,5 +107,20 @@ public final class ChangeReader {
             author(in));
     in.refuseUnread(back ? "a switchover with 'back'" : "a switchover");
     return order;
+  }
+
+  /** A drain of a director or a site. */
+  public static DirectorOrder director(Fields in) {
+    in.refuseUnknown(DirectorOrder.class);
+    var order =
+        new DirectorOrder(
+            in.flag("back"), in.flag("force"), in.flag("waits"), in.flag("dry_run"), author(in));
+    in.refuseUnread("a drain");
+    return order;
+  }
+
+  /** A configuration file that is offered. */
+  public static Candidate candidate(Fields in) {
+    return new Candidate(in.text("content"), in.text("name"));
   }
 }

@@ -1,11 +1,12 @@
 package dev.sluice.api.input;
 
+import java.lang.reflect.RecordComponent;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
@@ -22,9 +23,7 @@ public final class Fields {
       new ClassValue<>() {
         @Override
         protected List<String> computeValue(Class<?> record) {
-          return Arrays.stream(record.getRecordComponents())
-              .map(c -> c.getName().replaceAll("([A-Z])", "_$1").toLowerCase(Locale.ROOT))
-              .toList();
+          return Arrays.stream(record.getRecordComponents()).map(Fields::nameOf).toList();
         }
       };
 
@@ -45,6 +44,32 @@ public final class Fields {
   /** Parses a text that must be exactly one JSON object. */
   public static Fields parse(String json) {
     return new Fields("", StrictJson.parse(json));
+  }
+
+  /** An object with these members: strings, booleans, {@link BigDecimal}s and nulls. */
+  public static Fields of(Map<String, @Nullable Object> members) {
+    return new Fields("", members);
+  }
+
+  /** The same object with this text in a field, whatever the client has sent there. */
+  public Fields with(String name, String text) {
+    Map<Object, @Nullable Object> changed = new LinkedHashMap<>(members);
+    changed.put(name, text);
+    var copy = new Fields(path, changed);
+    copy.read.addAll(read);
+    copy.read.add(name);
+    return copy;
+  }
+
+  /** The name of a record's component in JSON. Commands call it: a regex would slow their start. */
+  public static String nameOf(RecordComponent component) {
+    var name = new StringBuilder();
+    String camelCase = component.getName();
+    for (int i = 0; i < camelCase.length(); i++) {
+      char letter = camelCase.charAt(i);
+      name.append(Character.isUpperCase(letter) ? "_" : "").append(Character.toLowerCase(letter));
+    }
+    return name.toString();
   }
 
   /** The names of a record's components in JSON. */

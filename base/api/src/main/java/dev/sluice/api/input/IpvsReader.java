@@ -17,13 +17,14 @@ import java.util.Objects;
  * Reads the changes of {@code ipvsadm}. Numbers are checked against the width of IPVS's fields
  * only: the table refuses the rest, with the kernel's errors.
  */
-final class IpvsReader {
+public final class IpvsReader {
   private static final long MAX_UINT32 = 0xffff_ffffL;
   private static final int MAX_UINT16 = 0xffff;
 
   private IpvsReader() {}
 
-  static IpvsChange change(Fields in) {
+  /** One change of the table. */
+  public static IpvsChange change(Fields in) {
     in.refuseUnknown(IpvsChange.class);
     Operation operation = in.choice("operation", Operation.values(), Operation::name);
     IpvsChange change =
@@ -50,7 +51,8 @@ final class IpvsReader {
     return change;
   }
 
-  static IpvsKey key(Fields in) {
+  /** What identifies a service. */
+  public static IpvsKey key(Fields in) {
     in.refuseUnknown(IpvsKey.class);
     return new IpvsKey(
         in.choice("kind", IpvsKey.Kind.values(), IpvsKey.Kind::name),

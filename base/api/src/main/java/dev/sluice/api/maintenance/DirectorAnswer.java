@@ -1,5 +1,6 @@
 package dev.sluice.api.maintenance;
 
+import dev.sluice.api.ChangeAnswer;
 import dev.sluice.api.status.RouteState;
 import io.avaje.jsonb.Json;
 import java.util.ArrayList;
@@ -29,11 +30,30 @@ public record DirectorAnswer(
     @Nullable String reason,
     @Nullable String connections,
     List<Announced> announced,
-    @Nullable String note) {
+    @Nullable String note)
+    implements ChangeAnswer {
   public DirectorAnswer {
     moves = List.copyOf(moves);
     // A daemon may be older than the command.
     announced = announced == null ? List.of() : List.copyOf(announced);
+  }
+
+  @Override
+  public @Nullable String refusal() {
+    if (result != MoveResult.REFUSED && result != MoveResult.NOBODY) {
+      return null;
+    }
+    var reasons = new ArrayList<String>();
+    moves.stream()
+        .filter(move -> move.reason() != null)
+        .forEach(move -> reasons.add(String.join(", ", move.instances()) + ": " + move.reason()));
+    announced.stream()
+        .filter(one -> one.obstacle() != null)
+        .forEach(one -> reasons.add(one.address() + ": " + one.obstacle()));
+    if (reason != null) {
+      reasons.add(reason);
+    }
+    return String.join("; ", reasons);
   }
 
   /** This answer to {@code drain site}, after a wait for the clients of that site. */

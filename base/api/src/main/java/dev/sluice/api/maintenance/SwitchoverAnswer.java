@@ -1,5 +1,6 @@
 package dev.sluice.api.maintenance;
 
+import dev.sluice.api.ChangeAnswer;
 import io.avaje.jsonb.Json;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +25,8 @@ public record SwitchoverAnswer(
     @Nullable String master,
     @Nullable Double tookMs,
     @Nullable String reason,
-    @Nullable String connections) {
+    @Nullable String connections)
+    implements ChangeAnswer {
 
   /** Where no connection breaks. */
   public SwitchoverAnswer(
@@ -34,6 +36,13 @@ public record SwitchoverAnswer(
       @Nullable Double tookMs,
       @Nullable String reason) {
     this(result, instances, master, tookMs, reason, null);
+  }
+
+  @Override
+  public @Nullable String refusal() {
+    return result == MoveResult.REFUSED || result == MoveResult.NOBODY
+        ? String.valueOf(reason)
+        : null;
   }
 
   /** The same, with what a forced order breaks. */

@@ -1,5 +1,6 @@
 package dev.sluice.api.override;
 
+import dev.sluice.api.ChangeAnswer;
 import io.avaje.jsonb.Json;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +24,8 @@ public record ServiceChangesAnswer(
     boolean conflict,
     List<String> changes,
     @Nullable String note,
-    @Nullable List<PeerResult> peers) {
+    @Nullable List<PeerResult> peers)
+    implements ChangeAnswer {
   public ServiceChangesAnswer {
     changes = List.copyOf(changes);
   }
@@ -47,6 +49,11 @@ public record ServiceChangesAnswer(
       answer = answer.with(peer.warning());
     }
     return answer;
+  }
+
+  @Override
+  public @Nullable String refusal() {
+    return refused;
   }
 
   /** The same with a further note; null: none. */

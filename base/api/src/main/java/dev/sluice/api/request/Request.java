@@ -1,43 +1,40 @@
 package dev.sluice.api.request;
 
 import dev.sluice.api.Failure;
-import dev.sluice.api.MetricsText;
-import dev.sluice.api.config.ActiveConfiguration;
 import dev.sluice.api.config.Candidate;
-import dev.sluice.api.config.DiffAnswer;
-import dev.sluice.api.config.DriftAnswer;
-import dev.sluice.api.config.ReloadAnswer;
-import dev.sluice.api.event.EventList;
 import dev.sluice.api.event.EventQuestion;
-import dev.sluice.api.ipvs.IpvsAnswer;
+import dev.sluice.api.input.ChangeReader;
+import dev.sluice.api.input.Fields;
+import dev.sluice.api.input.IpvsReader;
+import dev.sluice.api.input.Names;
 import dev.sluice.api.ipvs.IpvsChange;
 import dev.sluice.api.ipvs.IpvsKey;
-import dev.sluice.api.ipvs.IpvsTable;
-import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.ServerWait;
-import dev.sluice.api.maintenance.ServerWaitAnswer;
-import dev.sluice.api.maintenance.StopAnswer;
-import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.override.ServiceChanges;
-import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.rollout.Revision;
 import dev.sluice.api.rollout.VipProbe;
-import dev.sluice.api.status.StatusReport;
-import dev.sluice.api.status.TrafficHistory;
-import dev.sluice.api.trace.TraceAnswer;
 import dev.sluice.api.trace.TraceQuestion;
-import dev.sluice.api.trace.WhichAnswer;
 import dev.sluice.api.trace.WhichQuestion;
 import dev.sluice.api.why.WhyAnswer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A question or an order to the daemon; {@link RequestLine} is its JSON. */
+/**
+ * The question of an {@link Operation}. A record's components are its fields on the control socket
+ * ({@link RequestLine}), so their names must stay. {@link Operation#read} calls its {@code read}.
+ */
 public sealed interface Request {
-  /** A request that changes nothing: members of {@code sluice-monitor} may make it. */
-  sealed interface Look extends Request {}
+  /** Its row in the table. */
+  default Operation operation() {
+    return Operation.of(getClass());
+  }
+
+  /** The word for it on the control socket. */
+  default String verb() {
+    return operation().verb();
+  }
 
   /** An order about the daemon itself, which it also takes while it starts. */
   sealed interface Order extends Request {}
@@ -56,15 +53,33 @@ public sealed interface Request {
     public static Request of(Guardable command, boolean dryRun, @Nullable Long generation) {
       return dryRun || generation != null ? new Guarded(command, dryRun, generation) : command;
     }
+
+    @Override
+    public Operation operation() {
+      return command.operation();
+    }
   }
 
+  // Monitoring
+
+  /** The daemon in numbers, as the text of Prometheus. */
+  record Metrics() implements Request {
+    /** Also under the names of keepalived's exporters and of node_exporter, if that is wanted. */
+    public static Request of(boolean exporterNames) {
+      return exporterNames ? new ExporterMetrics() : new Metrics();
+    }
+  }
+
+  /** The {@link Metrics}, also under the names of other exporters. */
+  record ExporterMetrics() implements Request {}
+
   /**
-   * The state of the daemon; the answer is a {@link StatusReport}.
+   * The state of the daemon.
    *
    * @param name answers only services of this name, and those that have a real server of this name;
    *     empty: no services; null: all. An older daemon answers all in any case
    */
-  record Status(@Nullable String name) implements Look {
+  record Status(@Nullable String name) implements Request {
     /** The whole daemon. */
     public Status() {
       this(null);
@@ -74,203 +89,295 @@ public sealed interface Request {
     public static Status withoutServices() {
       return new Status("");
     }
+
+    static Status read(Fields in) {
+      return new Status(in.optionalText("name"));
+    }
   }
 
   /**
-   * The reason for the state of one object; the answer is a {@link WhyAnswer}, or a {@link Failure}
-   * that says that there is {@link Failure#absent none}.
+   * What a command prints, made by the daemon: of a long list it is much shorter than the JSON.
    *
-   * @param kind one of {@link WhyAnswer#KINDS}
-   * @param name the instance's name, or the address
+   * @param words of the command, such as {@code status wide} or {@code ipvsadm -Ln}
    */
-  record Why(String kind, String name) implements Look {}
+  record Text(List<String> words) implements Request {
+    public Text {
+      words = List.copyOf(words);
+    }
+
+    static Text read(Fields in) {
+      return new Text(in.texts("words"));
+    }
+  }
 
   /**
-   * The cluster at one glance; the answer is an {@link dev.sluice.api.status.Overview}.
+   * The cluster at one glance.
    *
    * @param since the edition that the asker has: only services that changed since are wanted; 0:
    *     all, with an edition; null: all
    */
-  record Overview(@Nullable Long since) implements Look {
-    /** With all services. */
-    public Overview() {
-      this(null);
+  record Overview(@Nullable Long since) implements Request {
+    static Overview read(Fields in) {
+      return new Overview(in.optionalNumber("since", Long.MIN_VALUE, Long.MAX_VALUE));
     }
   }
 
   /**
-   * The traffic of the last hour; the answer is a {@link TrafficHistory}.
+   * The traffic of the last hour.
    *
-   * @param service its name; null: all together
+   * @param name of a service; null: all together
    */
-  record History(@Nullable String service) implements Look {}
+  record History(@Nullable String name) implements Request {
+    static History read(Fields in) {
+      return new History(in.optionalText("name"));
+    }
+  }
+
+  /** What happened, and what will. */
+  record Events(EventQuestion events) implements Request {
+    static Events read(Fields in) {
+      if (!in.has("events")) {
+        return new Events(new EventQuestion(null, 0));
+      }
+      Fields events = in.object("events");
+      return new Events(
+          new EventQuestion(
+              events.optionalNumber("since", Long.MIN_VALUE, Long.MAX_VALUE),
+              events.integer("wait_seconds")));
+    }
+  }
+
+  // Troubleshooting
 
   /**
-   * What a command prints, made by the daemon: of a long list it is much shorter than the JSON. The
-   * answer has the form of a {@link MetricsText}.
+   * The reason for the state of one object, or a failure that says that there is {@link
+   * Failure#absent none}.
    *
-   * @param command its words, such as {@code status wide} or {@code ipvsadm -Ln}
+   * @param kind one of {@link WhyAnswer#KINDS}
+   * @param name the instance's name, or the address
    */
-  record Text(List<String> command) implements Look {
-    public Text {
-      command = List.copyOf(command);
+  record Why(String kind, String name) implements Request {
+    static Why read(Fields in) {
+      String kind = in.text("kind");
+      if (!WhyAnswer.KINDS.contains(kind)) {
+        throw in.error(Names.unknown("'kind'", kind, WhyAnswer.KINDS));
+      }
+      return new Why(kind, in.text("name"));
+    }
+  }
+
+  /** The connections. */
+  record Connections() implements Request {}
+
+  /** The server that a client would get. */
+  record Which(WhichQuestion which) implements Request {
+    static Which read(Fields in) {
+      Fields which = in.object("which");
+      return new Which(
+          new WhichQuestion(
+              which.text("client"),
+              which.integer("client_port"),
+              which.text("address"),
+              which.integer("port"),
+              which.optionalText("protocol"),
+              which.optionalText("device")));
+    }
+  }
+
+  /** The fate of watched packets. */
+  record Trace(TraceQuestion trace) implements Request {
+    static Trace read(Fields in) {
+      Fields trace = in.object("trace");
+      return new Trace(
+          new TraceQuestion(
+              trace.optionalText("host"),
+              trace.integer("port"),
+              trace.integer("after"),
+              trace.flag("frames")));
     }
   }
 
   /**
-   * The daemon in numbers, as the text of Prometheus; the answer is a {@link MetricsText}.
+   * The active configuration.
    *
-   * @param exporterNames also under the names of keepalived's exporters and of node_exporter
+   * @param name only the top-level blocks that contain this text; null: all
    */
-  record Metrics(boolean exporterNames) implements Look {
-    /** Under our own names. */
-    public Metrics() {
-      this(false);
+  record ShowConfiguration(@Nullable String name) implements Request {
+    static ShowConfiguration read(Fields in) {
+      return new ShowConfiguration(in.optionalText("name"));
     }
   }
 
   /**
-   * The services as ipvsadm has them; the answer is an {@link IpvsTable}.
-   *
-   * @param only null: all
-   * @param templates count the persistent connections that lead to each server
-   */
-  record Services(@Nullable IpvsKey only, boolean templates) implements Look {}
-
-  /** The connections; the answer is an {@link IpvsTable}. */
-  record Connections() implements Look {}
-
-  /** Changes of the services made by hand; the answer is an {@link IpvsAnswer}. */
-  record Change(List<IpvsChange> changes) implements Request {
-    public Change {
-      changes = List.copyOf(changes);
-    }
-  }
-
-  /**
-   * Changes of the services over the configuration file; the answer is a {@link
-   * ServiceChangesAnswer}.
-   */
-  record ChangeServices(ServiceChanges changes) implements Request {}
-
-  /** The fate of watched packets; the answer is a {@link TraceAnswer}. */
-  record Trace(TraceQuestion question) implements Request {}
-
-  /**
-   * The server that a client would get; the answer is a {@link WhichAnswer}. No {@link Look}, as
-   * connections are nobody else's business.
-   */
-  record Which(WhichQuestion question) implements Request {}
-
-  /**
-   * The active configuration; the answer is an {@link ActiveConfiguration}. No {@link Look}, as
-   * only root may read the file.
-   *
-   * @param search only the top-level blocks that contain this text; null: all
-   */
-  record ShowConfiguration(@Nullable String search) implements Request {}
-
-  /** What happened, and what will; the answer is an {@link EventList}. */
-  record Events(EventQuestion question) implements Look {}
-
-  /** Waits for real servers; the answer is a {@link ServerWaitAnswer}. */
-  record Wait(ServerWait question) implements Look {}
-
-  /** Gives addresses to another director; the answer is a {@link SwitchoverAnswer}. */
-  record Switchover(SwitchoverOrder order) implements Guardable {}
-
-  /** The same for all instances at once; the answer is a {@link DirectorAnswer}. */
-  record Director(DirectorOrder order) implements Guardable {}
-
-  /** Sends the clients of a site to other sites; the answer is a {@link DirectorAnswer}. */
-  record Site(String name, DirectorOrder order) implements Guardable {}
-
-  /**
-   * Read the configuration again; the answer is a {@link ReloadAnswer}.
-   *
-   * @param force also when nothing of what runs would be left
-   */
-  record Reload(boolean force) implements Order, Guardable {}
-
-  /**
-   * Compare a configuration with what runs; the answer is a {@link DiffAnswer}.
+   * Compares a configuration with what runs.
    *
    * @param candidate null: the daemon's own file as it is now
    */
-  record Diff(@Nullable Candidate candidate) implements Order {}
+  record Diff(@Nullable Candidate candidate) implements Order {
+    static Diff read(Fields in) {
+      return new Diff(in.has("candidate") ? ChangeReader.candidate(in.object("candidate")) : null);
+    }
+  }
 
-  /** Asks which files are active; the answer is a {@code RunningFiles}. */
-  record ListFiles() implements Order {}
+  /** Compares the services with those of the peers. */
+  record DiffPeers() implements Request {}
+
+  // Maintenance
+
+  /** Runtime overrides of the services. */
+  record ChangeServices(ServiceChanges services) implements Request {
+    static ChangeServices read(Fields in) {
+      return new ChangeServices(ChangeReader.changes(in.object("services")));
+    }
+  }
+
+  /** Gives addresses to another director. */
+  record Switchover(SwitchoverOrder switchover) implements Guardable {
+    static Switchover read(Fields in) {
+      return new Switchover(ChangeReader.switchover(in.object("switchover")));
+    }
+  }
+
+  /** The same for all instances at once. */
+  record Director(DirectorOrder director) implements Guardable {
+    static Director read(Fields in) {
+      return new Director(ChangeReader.director(in.object("director")));
+    }
+  }
+
+  /** Sends the clients of a site to other sites. */
+  record Site(String name, DirectorOrder director) implements Guardable {
+    static Site read(Fields in) {
+      return new Site(in.text("name"), ChangeReader.director(in.object("director")));
+    }
+  }
+
+  /** Waits for real servers. */
+  record Wait(ServerWait servers) implements Request {
+    static Wait read(Fields in) {
+      Fields servers = in.object("servers");
+      int seconds = (int) servers.unsigned("wait_seconds", ServerWait.MOST_SECONDS);
+      return new Wait(
+          new ServerWait(
+              servers.choice("until", ServerWait.Until.values(), ServerWait.Until::word),
+              servers.optionalText("service"),
+              servers.optionalText("real"),
+              seconds,
+              servers.optionalText("site")));
+    }
+  }
+
+  // The configuration and the daemon's life
 
   /**
-   * Gives the installed files the revision of a rollout; the answer is a {@code KnownRevisions}.
+   * Reads the configuration again.
    *
-   * @param rollout null: only asks
+   * @param force also when nothing of what runs would be left
    */
-  record Revise(@Nullable Revision rollout) implements Request {}
-
-  /** Asks what {@code apply --all} has to know of a file; the answer is a {@code ChangePreview}. */
-  record Preview(Candidate candidate, boolean force) implements Order {}
+  record Reload(boolean force) implements Order, Guardable {
+    static Reload read(Fields in) {
+      return new Reload(in.flag("force"));
+    }
+  }
 
   /**
-   * Run a configuration on trial; the answer is a {@link ReloadAnswer}.
+   * Ends a trial; without one, brings back the file that ran before the present one. The command
+   * {@code rollback} writes the file itself.
+   */
+  record Restore() implements Order, Guardable {}
+
+  /**
+   * Runs a configuration on trial.
    *
    * @param seconds that it runs, unless a reload or a rollback ends that
    * @param force also when nothing of what runs would be left
    */
-  record Apply(Candidate candidate, int seconds, boolean force) implements Order, Guardable {}
+  record Apply(Candidate candidate, int seconds, boolean force) implements Order, Guardable {
+    static Apply read(Fields in) {
+      Fields candidate = in.object("candidate");
+      candidate.refuseUnknown(Candidate.class);
+      long seconds = in.required("seconds", in.optionalNumber("seconds", 1, Integer.MAX_VALUE));
+      return new Apply(ChangeReader.candidate(candidate), (int) seconds, in.flag("force"));
+    }
+  }
 
-  /** Asks servers whether they accept VIPs; the answer is a {@link VipProbe.Results}. */
-  record ProbeVips(List<VipProbe> probes) implements Request {}
-
-  /** Compare the services with those of the peers; the answer is a {@link DriftAnswer}. */
-  record DiffPeers() implements Request {}
-
-  /** End a trial; the answer is a {@link ReloadAnswer}. */
+  /** Ends a trial. */
   record Rollback() implements Order, Guardable {}
 
-  /**
-   * End a trial; without one, bring back the file that ran before the present one. The answer is a
-   * {@link ReloadAnswer}. The command {@code rollback} writes the file itself.
-   */
-  record Restore() implements Order, Guardable {}
-
-  /** End in good order; the answer is a {@link StopAnswer}. */
+  /** Ends the daemon in good order. */
   record Stop() implements Order {}
 
-  /** The word for it on the control socket. */
-  default String verb() {
-    return switch (this) {
-      case Status _ -> "status";
-      case Why _ -> "why";
-      case Overview _ -> "overview";
-      case History _ -> "history";
-      case Text _ -> "text";
-      case Metrics metrics -> metrics.exporterNames() ? "exporter-metrics" : "metrics";
-      case Services services -> services.templates() ? "ipvs-templates" : "ipvs-table";
-      case Connections _ -> "ipvs-connections";
-      case Change _ -> "ipvs-change";
-      case ChangeServices _ -> "change-services";
-      case Trace _ -> "trace";
-      case Which _ -> "which";
-      case ShowConfiguration _ -> "configuration";
-      case Events _ -> "events";
-      case Wait _ -> "wait";
-      case Switchover _ -> "switchover";
-      case Director _ -> "director";
-      case Site _ -> "site";
-      case Reload _ -> "reload";
-      case Diff _ -> "diff";
-      case ListFiles _ -> "files";
-      case Revise _ -> "revision";
-      case Preview _ -> "preview";
-      case ProbeVips _ -> "probe-vips";
-      case DiffPeers _ -> "diff-peers";
-      case Apply _ -> "apply";
-      case Rollback _ -> "rollback";
-      case Restore _ -> "restore";
-      case Guarded guarded -> guarded.command().verb();
-      case Stop _ -> "stop";
-    };
+  // apply --all
+
+  /** Asks which files are active. */
+  record ListFiles() implements Order {}
+
+  /** Asks what {@code apply --all} has to know of a file. */
+  record Preview(Candidate candidate, boolean force) implements Order {
+    static Preview read(Fields in) {
+      return new Preview(ChangeReader.candidate(in.object("candidate")), in.flag("force"));
+    }
+  }
+
+  /** Asks servers whether they accept VIPs. */
+  record ProbeVips(List<VipProbe> probes) implements Request {
+    static ProbeVips read(Fields in) {
+      List<Fields> probes = in.objects("probes");
+      if (probes.size() > VipProbe.MOST) {
+        throw in.error("at most " + VipProbe.MOST + " probes can be sent at once");
+      }
+      return new ProbeVips(
+          probes.stream()
+              .map(p ->
+                  new VipProbe(p.text("server"), p.text("vip"), (int) p.unsigned("port", 65_535)))
+              .toList());
+    }
+  }
+
+  /**
+   * Gives the installed files the revision of a rollout.
+   *
+   * @param name its {@link Revision#line}; null: only asks
+   */
+  record Revise(@Nullable String name) implements Request {
+    /** Null: it only asks. */
+    public @Nullable Revision rollout() {
+      return name == null ? null : Revision.parse(name);
+    }
+
+    static Revise read(Fields in) {
+      return new Revise(in.has("name") ? Revision.parse(in.text("name")).line() : null);
+    }
+  }
+
+  // ipvsadm
+
+  /**
+   * The services as ipvsadm has them.
+   *
+   * @param service the only one that is wanted; null: all
+   */
+  record Services(@Nullable IpvsKey service) implements Request {
+    static Services read(Fields in) {
+      return new Services(in.has("service") ? IpvsReader.key(in.object("service")) : null);
+    }
+  }
+
+  /** The {@link Services}, with a count of the persistent connections that lead to each server. */
+  record Templates(@Nullable IpvsKey service) implements Request {
+    static Templates read(Fields in) {
+      return new Templates(Services.read(in).service());
+    }
+  }
+
+  /** Changes of the services made by hand. */
+  record Change(List<IpvsChange> changes) implements Request {
+    public Change {
+      changes = List.copyOf(changes);
+    }
+
+    static Change read(Fields in) {
+      return new Change(in.objects("changes").stream().map(IpvsReader::change).toList());
+    }
   }
 }

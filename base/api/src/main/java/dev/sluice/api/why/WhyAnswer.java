@@ -5,6 +5,7 @@ import dev.sluice.api.event.Event;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.VrrpReport;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -20,16 +21,18 @@ public sealed interface WhyAnswer permits Why, WhyAnnounced, WhyReal, WhyService
   /** The changes of state before this daemon started, the newest first; null: unknown. */
   @Nullable List<Event> earlier();
 
-  /** The answer of a line of JSON. */
+  /** The answer of a line of JSON. It names no type, but each has a field that the others lack. */
   static WhyAnswer from(String json) {
-    if (json.startsWith("{\"announced\":")) {
+    Map<?, ?> fields = (Map<?, ?>) Api.from(Object.class, json);
+    if (fields.containsKey("announced")) {
       return Api.from(WhyAnnounced.class, json);
     }
-    Class<? extends WhyAnswer> type =
-        json.startsWith("{\"places\":")
-            ? WhyReal.class
-            : json.startsWith("{\"services\":") ? WhyService.class : Why.class;
-    return Api.from(type, json);
+    if (fields.containsKey("places")) {
+      return Api.from(WhyReal.class, json);
+    }
+    return fields.containsKey("services")
+        ? Api.from(WhyService.class, json)
+        : Api.from(Why.class, json);
   }
 
   /**

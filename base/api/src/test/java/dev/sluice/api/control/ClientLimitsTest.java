@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.api.Answer;
-import dev.sluice.api.Api;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.control.ControlClient.Connection;
 import dev.sluice.api.control.ControlClient.NoDaemonException;
@@ -38,7 +37,7 @@ class ClientLimitsTest {
   void place() {
     runtime = new RuntimeDir(folder.resolve("run"), folder.resolve("state"));
     // The first request of a JVM takes longer than some of these clients may be idle.
-    String _ = Api.toJson(RequestLine.of(STATUS, null));
+    String _ = new RequestLine(STATUS, null).toJson();
   }
 
   private ControlServer open(int clients, Duration idle, DaemonApi daemon) throws Exception {

@@ -3,16 +3,16 @@ package dev.sluice.api.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.api.Api;
+import dev.sluice.api.ChangeAnswer;
 import dev.sluice.api.config.Candidate;
 import dev.sluice.api.event.EventQuestion;
-import dev.sluice.api.input.RequestReader;
 import dev.sluice.api.ipvs.IpvsChange;
 import dev.sluice.api.ipvs.IpvsDaemon;
 import dev.sluice.api.ipvs.IpvsKey;
 import dev.sluice.api.ipvs.IpvsServer;
 import dev.sluice.api.ipvs.IpvsService;
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
@@ -24,6 +24,7 @@ import dev.sluice.api.trace.TraceQuestion;
 import dev.sluice.api.trace.WhichQuestion;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -61,12 +62,12 @@ class RequestLineTest {
         new Request.Guarded(new Request.Restore(), false, 3L),
         new Request.Status(),
         new Request.Metrics(),
-        new Request.Metrics(true),
+        new Request.ExporterMetrics(),
         new Request.Status("192.0.2.10:80"),
         new Request.Why("real", "192.0.2.21"),
         new Request.Text(List.of("ipvsadm", "-Ln")),
-        new Request.Services(null, false),
-        new Request.Services(key, true),
+        new Request.Services(null),
+        new Request.Templates(key),
         new Request.Connections(),
         new Request.Change(List.of()),
         new Request.Trace(new TraceQuestion("192.0.2.1", 0, -1, true)),
@@ -77,12 +78,13 @@ class RequestLineTest {
         new Request.Switchover(new SwitchoverOrder("web", "lb2", false, false)),
         new Request.Director(new DirectorOrder(false, true, true, false)),
         new Request.Reload(true),
-        new Request.Overview(),
+        new Request.Overview(3L),
+        new Request.Wait(new ServerWait(ServerWait.Until.UP, "web", "192.0.2.21", 5, null)),
         new Request.History("192.0.2.10:80/tcp"),
         new Request.ShowConfiguration("web"),
         new Request.ListFiles(),
         new Request.Revise(null),
-        new Request.Revise(Revision.after(List.of(), 7)),
+        new Request.Revise(Revision.after(List.of(), 7).line()),
         new Request.Preview(Candidate.ofRollout("new.conf"), true),
         new Request.Diff(null),
         new Request.DiffPeers(),
@@ -96,15 +98,41 @@ class RequestLineTest {
   @ParameterizedTest
   @MethodSource("everyKind")
   void comesBackAsItWas(Request request) {
-    RequestLine line = RequestLine.of(request, "net:[1]");
-    // Released commands send every field, with null or false where they do not use it.
-    for (String json : List.of(Api.requestJson(line), Api.toJson(line))) {
-      assertThat(RequestReader.read(json))
-          .isEqualTo(new RequestReader.Received(request, "net:[1]"));
-      // A released daemon reads it with the library.
-      assertThat(Api.from(RequestLine.class, json)).isEqualTo(line);
-    }
-    assertThat(Api.requestJson(line)).doesNotContain("null");
+    var line = new RequestLine(request, "net:[1]");
+    assertThat(RequestLine.read(line.toJson())).isEqualTo(line);
+    assertThat(line.toJson()).doesNotContain("null");
+  }
+
+  /** Only this shows that a question has a row, and that its {@code read} fits its components. */
+  @Test
+  void everyQuestionHasAnExample() {
+    assertThat(everyKind().<Class<?>>map(Request::getClass))
+        .containsAll(questions(Request.class).toList());
+  }
+
+  private static Stream<Class<?>> questions(Class<?> type) {
+    return type.isSealed()
+        ? Stream.of(type.getPermittedSubclasses()).flatMap(RequestLineTest::questions)
+        : Stream.of(type);
+  }
+
+  /** HTTP promises a dry run of every change, and tells a refusal by its status. */
+  @Test
+  void aChangeWithARouteHasADryRunAndAChangeAnswer() {
+    assertThat(everyKind())
+        .filteredOn(r -> r.operation().right() == Right.CHANGE && r.operation().route() != null)
+        .allMatch(r -> ChangeAnswer.class.isAssignableFrom(r.operation().answer()))
+        .filteredOn(r -> !(r instanceof Request.ChangeServices || r instanceof Request.Guarded))
+        .hasOnlyElementsOfType(Request.Guardable.class);
+  }
+
+  @Test
+  void monitorsOnlyRead() {
+    assertThat(everyKind().filter(r -> r.operation().right().isForMonitors()).map(Request::verb))
+        .contains("status", "why", "overview", "history", "text", "metrics", "exporter-metrics")
+        .contains("ipvs-table", "ipvs-templates", "ipvs-connections", "events", "wait")
+        .doesNotContain("which", "trace", "configuration", "diff", "diff-peers", "files")
+        .doesNotContain("preview", "probe-vips", "revision", "reload", "stop", "ipvs-change");
   }
 
   @ParameterizedTest
@@ -122,7 +150,7 @@ class RequestLineTest {
         "{\"verb\":\"status\",\"of_tomorrow\":1} | status"
       })
   void shortOnesAreUnderstood(String line, String verb) {
-    assertThat(RequestReader.read(line).request().verb()).isEqualTo(verb);
+    assertThat(RequestLine.read(line).request().verb()).isEqualTo(verb);
   }
 
   @ParameterizedTest
@@ -134,7 +162,7 @@ class RequestLineTest {
       })
   void aCandidateLiesInTheRuntimeDirectory(String candidate) {
     String line = "{\"verb\":\"diff\",\"candidate\":" + candidate + "}";
-    assertThatThrownBy(() -> RequestReader.read(line).request())
+    assertThatThrownBy(() -> RequestLine.read(line).request())
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("candidate");
   }

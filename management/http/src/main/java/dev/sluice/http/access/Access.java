@@ -1,5 +1,6 @@
 package dev.sluice.http.access;
 
+import dev.sluice.api.request.Right;
 import dev.sluice.api.token.Token;
 import java.util.Locale;
 import java.util.Map;
@@ -21,7 +22,8 @@ public final class Access {
   /** Whether it takes a token to get this there. */
   public static boolean needsToken(Exposure exposure, Right wanted) {
     return switch (exposure) {
-      case LOOPBACK -> wanted == Right.READ || wanted == Right.CHANGE;
+      case LOOPBACK ->
+          wanted == Right.READ || wanted == Right.READ_PRIVATE || wanted == Right.CHANGE;
       case TLS -> wanted != Right.HEALTH && wanted != Right.PAGE;
       case PLAIN -> false;
     };

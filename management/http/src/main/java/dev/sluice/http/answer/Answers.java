@@ -2,18 +2,15 @@ package dev.sluice.http.answer;
 
 import dev.sluice.api.Answer;
 import dev.sluice.api.Api;
+import dev.sluice.api.ChangeAnswer;
 import dev.sluice.api.Failure;
 import dev.sluice.api.LongText;
 import dev.sluice.api.config.ReloadAnswer;
-import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.api.event.EventList;
 import dev.sluice.api.event.EventQuestion;
 import dev.sluice.api.ipvs.IpvsTable;
-import dev.sluice.api.maintenance.DirectorAnswer;
-import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
-import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.request.Request;
@@ -21,7 +18,6 @@ import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.trace.TraceAnswer;
 import dev.sluice.api.trace.TraceQuestion;
 import dev.sluice.api.trace.WhichQuestion;
-import dev.sluice.api.why.WhyAnswer;
 import dev.sluice.api.why.WhyService;
 import dev.sluice.http.access.Refusal;
 import dev.sluice.linux.Addresses;
@@ -53,72 +49,29 @@ record Answers(DaemonApi daemon) {
   private static final String HEALTHY = "{\"serving\":true}\n";
   private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
 
-  /** Answers GET. */
-  @Nullable Refusal give(Resource resource, Reply reply) throws IOException {
-    return switch (resource) {
-      case Resource.Healthz asked -> health(asked, reply);
-      case Resource.Events(@Nullable Long since, int waitSeconds) ->
-          json(ask(new Request.Events(new EventQuestion(since, waitSeconds))), reply);
-      case Resource.Metrics(boolean exporterNames) ->
-          text(ask(new Request.Metrics(exporterNames)), reply);
-      case Resource.Status _ -> status(reply);
-      case Resource.Services(@Nullable String name, @Nullable String state, Page page) ->
-          services(name, state, page, reply);
-      case Resource.Service(String name) -> service(name, reply);
-      case Resource.Why(String kind, String name) -> why(kind, name, reply);
-      case Resource.Connections connections -> connections(connections, reply);
-      case Resource.Overview(@Nullable Long since) ->
-          packed(ask(new Request.Overview(since)), reply);
-      case Resource.History(@Nullable String service) -> history(service, reply);
-      case Resource.Wait(ServerWait question) -> await(question, reply);
-      case Resource.Trace trace -> trace(trace, reply);
-      case Resource.Drift _ -> json(ask(new Request.DiffPeers()), reply);
-      case Resource.Diff _ -> json(ask(new Request.Diff(null)), reply);
-      case Resource.Configuration(@Nullable String search) ->
-          packed(ask(new Request.ShowConfiguration(search)), reply);
-      case Resource.Which which -> which(which, reply);
-      case Resource.OpenApi _ -> openApi(reply);
-    };
+  /** Answers GET with what the daemon says. */
+  @Nullable Refusal plain(Request request, boolean compressed, Reply reply) throws IOException {
+    return compressed ? packed(ask(request), reply) : json(ask(request), reply);
   }
 
   /** Carries out POST. */
   @Nullable Refusal obey(Request command, Reply reply) throws IOException {
     Answer answer = ask(command);
+    if (answer.value() instanceof ChangeAnswer result && result.refusal() != null) {
+      boolean stale = result instanceof ServiceChangesAnswer changes && changes.conflict();
+      return new Refusal(stale ? PRECONDITION_FAILED : CONFLICT, result.refusal());
+    }
     return switch (answer.value()) {
-      case ReloadAnswer result ->
-          result.inForce() || result.result() == ReloadOutcome.POSSIBLE
-              ? record(result, result.generation(), reply)
-              : new Refusal(CONFLICT, String.valueOf(result.reason()));
-      case SwitchoverAnswer result ->
-          result.result() == MoveResult.REFUSED || result.result() == MoveResult.NOBODY
-              ? new Refusal(CONFLICT, String.valueOf(result.reason()))
-              : record(result, reply);
-      case DirectorAnswer result ->
-          result.result() == MoveResult.REFUSED || result.result() == MoveResult.NOBODY
-              ? new Refusal(CONFLICT, obstacles(result))
-              : record(result, reply);
-      case ServiceChangesAnswer result -> changed(result, reply);
+      case ReloadAnswer result -> record(result, result.generation(), reply);
+      case ServiceChangesAnswer result -> record(result, result.generation(), reply);
+      case ChangeAnswer result -> record(result, reply);
       case Failure stale when stale.isConflict() -> new Refusal(PRECONDITION_FAILED, stale.error());
       case Failure typo when typo.noInstance() -> new Refusal(CONFLICT, typo.error());
       case null, default -> failure(answer);
     };
   }
 
-  private static String obstacles(DirectorAnswer refused) {
-    var reasons = new ArrayList<String>();
-    refused.moves().stream()
-        .filter(move -> move.reason() != null)
-        .forEach(move -> reasons.add(String.join(", ", move.instances()) + ": " + move.reason()));
-    refused.announced().stream()
-        .filter(one -> one.obstacle() != null)
-        .forEach(one -> reasons.add(one.address() + ": " + one.obstacle()));
-    if (refused.reason() != null) {
-      reasons.add(refused.reason());
-    }
-    return String.join("; ", reasons);
-  }
-
-  private @Nullable Refusal await(ServerWait question, Reply reply) throws IOException {
+  @Nullable Refusal await(ServerWait question, Reply reply) throws IOException {
     if (question.service() == null && question.real() == null && question.site() == null) {
       return new Refusal(400, "which server? ?until=drained&real=192.0.2.21 waits for that one");
     }
@@ -133,15 +86,6 @@ record Answers(DaemonApi daemon) {
         CONFLICT,
         String.join("; ", state.waitingFor()),
         state.futile() ? Map.of() : Map.of("Retry-After", "0"));
-  }
-
-  private static @Nullable Refusal changed(ServiceChangesAnswer result, Reply reply)
-      throws IOException {
-    String refused = result.refused();
-    if (refused != null) {
-      return new Refusal(result.conflict() ? PRECONDITION_FAILED : CONFLICT, refused);
-    }
-    return record(result, result.generation(), reply);
   }
 
   /**
@@ -164,7 +108,7 @@ record Answers(DaemonApi daemon) {
     return daemon.answer(request, null);
   }
 
-  private @Nullable Refusal health(Resource.Healthz asked, Reply reply) throws IOException {
+  @Nullable Refusal health(Health.Question asked, Reply reply) throws IOException {
     String service = asked.service();
     InetAddress address = asked.address();
     Request status = address == null ? new Request.Status() : Request.Status.withoutServices();
@@ -183,7 +127,7 @@ record Answers(DaemonApi daemon) {
     return refusal;
   }
 
-  private @Nullable Refusal status(Reply reply) throws IOException {
+  @Nullable Refusal status(Reply reply) throws IOException {
     Answer answer = ask(Request.Status.withoutServices());
     if (answer.value() instanceof StatusReport report) {
       // A change may ask that this is still the generation in force.
@@ -192,23 +136,18 @@ record Answers(DaemonApi daemon) {
     return json(answer, reply);
   }
 
-  private @Nullable Refusal history(@Nullable String service, Reply reply) throws IOException {
-    return json(ask(new Request.History(service)), reply);
-  }
-
-  private @Nullable Refusal services(
-      @Nullable String name, @Nullable String state, Page page, Reply reply) throws IOException {
+  @Nullable Refusal services(@Nullable String name, @Nullable String state, Page page, Reply reply)
+      throws IOException {
     Answer answer = ask(new Request.Status(name));
     if (!(answer.value() instanceof StatusReport report)) {
       return failure(answer);
     }
     reply.begin(200, Reply.JSON);
-    page.write(
-        "services", report.services(), s -> state == null || state.equals(s.state().word()), reply);
+    page.write(report.services(), s -> state == null || state.equals(s.state().word()), reply);
     return null;
   }
 
-  private @Nullable Refusal service(String name, Reply reply) throws IOException {
+  @Nullable Refusal service(String name, Reply reply) throws IOException {
     Answer answer = ask(new Request.Why("service", name));
     if (!(answer.value() instanceof WhyService why)) {
       return failure(answer);
@@ -230,34 +169,28 @@ record Answers(DaemonApi daemon) {
     };
   }
 
-  private @Nullable Refusal why(String kind, String name, Reply reply) throws IOException {
-    Answer answer = ask(new Request.Why(kind, name));
-    return answer.value() instanceof WhyAnswer reasons ? record(reasons, reply) : failure(answer);
-  }
-
-  private @Nullable Refusal connections(Resource.Connections wanted, Reply reply)
-      throws IOException {
+  @Nullable Refusal connections(Arguments in, Page page, Reply reply) throws IOException {
     Answer answer = ask(new Request.Connections());
     if (!(answer.value() instanceof IpvsTable table)) {
       return failure(answer);
     }
     reply.begin(200, Reply.JSON);
-    wanted
-        .page()
-        .write(
-            "connections",
-            table.connections(),
-            c ->
-                is(wanted.client(), c.client())
-                    && (is(wanted.virtual(), c.virtual()) || is(wanted.virtual(), c.serviceName()))
-                    && (is(wanted.server(), c.server()) || is(wanted.server(), c.serverName())),
-            reply);
+    String client = in.text("client");
+    String virtual = in.text("virtual");
+    String server = in.text("server");
+    page.write(
+        table.connections(),
+        c ->
+            is(client, c.client())
+                && (is(virtual, c.virtual()) || is(virtual, c.serviceName()))
+                && (is(server, c.server()) || is(server, c.serverName())),
+        reply);
     return null;
   }
 
-  private @Nullable Refusal which(Resource.Which wanted, Reply reply) throws IOException {
-    String client = wanted.client();
-    String service = wanted.service();
+  @Nullable Refusal which(Arguments in, Reply reply) throws IOException {
+    String client = in.text("client");
+    String service = in.text("service");
     if (client == null || service == null) {
       return new Refusal(
           400,
@@ -271,9 +204,9 @@ record Answers(DaemonApi daemon) {
         if (!(named.value() instanceof WhyService found)) {
           return failure(named);
         }
-        service = found.destination(service, client, wanted.protocol());
+        service = found.destination(service, client, in.text("protocol"));
       }
-      question = WhichQuestion.of(client, service, wanted.protocol(), wanted.device());
+      question = WhichQuestion.of(client, service, in.text("protocol"), in.text("device"));
     } catch (IllegalArgumentException e) {
       return new Refusal(400, String.valueOf(e.getMessage()));
     }
@@ -281,10 +214,11 @@ record Answers(DaemonApi daemon) {
   }
 
   /** Collects packets; the daemon keeps only the newest of them, so it is asked often. */
-  private @Nullable Refusal trace(Resource.Trace wanted, Reply reply) throws IOException {
+  @Nullable Refusal trace(TraceQuestion first, int count, int seconds, Reply reply)
+      throws IOException {
     var packets = new ArrayList<TraceAnswer.Packet>();
-    TraceQuestion question = wanted.question();
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(wanted.seconds());
+    TraceQuestion question = first;
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
     while (true) {
       Answer answer = ask(new Request.Trace(question));
       if (!(answer.value() instanceof TraceAnswer seen)) {
@@ -292,7 +226,7 @@ record Answers(DaemonApi daemon) {
       }
       packets.addAll(seen.packets());
       long left = end - System.nanoTime();
-      if (packets.size() >= wanted.count() || left <= 0) {
+      if (packets.size() >= count || left <= 0) {
         return record(new TraceAnswer(seen.last(), packets), reply);
       }
       question = new TraceQuestion(question.host(), question.port(), seen.last(), false);
@@ -307,7 +241,7 @@ record Answers(DaemonApi daemon) {
     return wanted == null || wanted.equals(address);
   }
 
-  private static @Nullable Refusal openApi(Reply reply) throws IOException {
+  static @Nullable Refusal openApi(Reply reply) throws IOException {
     try (var document = Answers.class.getResourceAsStream("openapi.json")) {
       if (document == null) {
         return new Refusal(404, "this build has no description of its API");
@@ -331,7 +265,8 @@ record Answers(DaemonApi daemon) {
     return null;
   }
 
-  private static @Nullable Refusal text(Answer answer, Reply reply) throws IOException {
+  @Nullable Refusal metrics(boolean exporterNames, Reply reply) throws IOException {
+    Answer answer = ask(Request.Metrics.of(exporterNames));
     LongText.Source text = answer.text();
     if (text == null) {
       return failure(answer);

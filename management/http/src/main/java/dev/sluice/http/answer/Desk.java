@@ -1,16 +1,16 @@
 package dev.sluice.http.answer;
 
-import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import dev.sluice.api.request.DaemonApi;
+import dev.sluice.api.request.Operation;
 import dev.sluice.api.request.Request;
+import dev.sluice.api.request.Right;
 import dev.sluice.api.token.Token;
 import dev.sluice.api.token.Tokens;
 import dev.sluice.http.access.Access;
 import dev.sluice.http.access.Exposure;
 import dev.sluice.http.access.Origins;
 import dev.sluice.http.access.Refusal;
-import dev.sluice.http.access.Right;
 import dev.sluice.http.server.OpenListener;
 import java.io.IOException;
 import java.net.Inet4Address;
@@ -132,58 +132,66 @@ public final class Desk {
     if (path.equals(Visitors.PATH) || PageFile.name(path) != null) {
       return page(exchange, at, path, reply);
     }
+    Arguments url;
     Resource resource;
-    Query query;
     try {
-      query = Query.of(exchange.getRequestURI().getRawQuery());
-      resource = Resource.of(path, query, here);
+      url = Arguments.of(path, Query.of(exchange.getRequestURI().getRawQuery()));
+      if (url == null) {
+        return new Refusal(404, "there is no " + path);
+      }
+      resource =
+          url.operation().right() == Right.CHANGE
+              ? null
+              : Resource.of(url, exchange, at.listener().exporterNames());
     } catch (IllegalArgumentException e) {
       return new Refusal(400, "invalid query: " + e.getMessage());
     }
-    Order order = Order.at(path);
-    if (resource == null && order == null) {
-      return new Refusal(404, "there is no " + path);
-    }
-    if (resource instanceof Resource.Metrics && at.listener().exporterNames()) {
-      resource = new Resource.Metrics(true);
-    }
     String method = exchange.getRequestMethod();
-    if (order != null && method.equals("POST")) {
-      Token token = visitors.token(exchange);
-      Refusal forbidden = Access.refusal(at.exposure(), Right.CHANGE, token);
-      if (forbidden == null) {
-        forbidden = Visitors.refusal(exchange);
-      }
-      return forbidden != null || token == null
-          ? forbidden
-          : obeyed(exchange, order, query, token.name(), reply);
-    }
-    if (resource == null || !(method.equals("GET") || method.equals("HEAD"))) {
-      String allowed = resource == null ? "POST" : "GET, HEAD";
+    List<String> methods = resource == null ? List.of("POST") : List.of("GET", "HEAD");
+    if (!methods.contains(method)) {
+      String allowed = String.join(", ", methods);
       return new Refusal(
           405, method + " is not possible here, but " + allowed, Map.of("Allow", allowed));
     }
-    Refusal forbidden =
-        Access.refusal(
-            at.exposure(),
-            resource.right(),
-            Access.needsToken(at.exposure(), resource.right()) ? visitors.token(exchange) : null);
-    if (forbidden != null) {
-      return forbidden;
-    }
-    return switch (resource) {
-      // A health check waits for no scraper.
-      case Resource.Healthz _ -> answers.give(resource, reply);
-      case Resource.Events events ->
-          patiently(exchange, at, guarded -> events(guarded, events, exchange, reply));
-      case Resource.Wait wait -> patiently(exchange, at, guarded -> guarded.give(wait, reply));
-      case Resource.Trace trace -> patiently(exchange, at, guarded -> guarded.give(trace, reply));
-      default -> answered(resource, reply);
-    };
+    return resource == null
+        ? post(exchange, at, url, reply)
+        : get(exchange, at, url, resource, reply);
   }
 
-  private @Nullable Refusal obeyed(
-      HttpExchange exchange, Order order, Query query, String by, Reply reply) throws IOException {
+  private @Nullable Refusal get(
+      HttpExchange exchange, OpenListener at, Arguments url, Resource resource, Reply reply)
+      throws IOException {
+    Right right = url.operation().right();
+    boolean needsToken = Access.needsToken(at.exposure(), right);
+    Supplier<@Nullable Refusal> forbidden =
+        () -> Access.refusal(at.exposure(), right, needsToken ? visitors.token(exchange) : null);
+    Refusal refusal = forbidden.get();
+    if (refusal != null) {
+      return refusal;
+    }
+    if (url.operation() == Operation.HEALTH) {
+      // A health check waits for no scraper.
+      return resource.give(answers, reply);
+    }
+    return url.route().isWaiting()
+        ? patiently(resource, forbidden, reply)
+        : answered(resource, reply);
+  }
+
+  private @Nullable Refusal post(HttpExchange exchange, OpenListener at, Arguments url, Reply reply)
+      throws IOException {
+    Token token = visitors.token(exchange);
+    Refusal forbidden = Access.refusal(at.exposure(), Right.CHANGE, token);
+    if (forbidden == null) {
+      forbidden = Visitors.refusal(exchange);
+    }
+    return forbidden != null || token == null
+        ? forbidden
+        : obeyed(exchange, url, token.name(), reply);
+  }
+
+  private @Nullable Refusal obeyed(HttpExchange exchange, Arguments url, String by, Reply reply)
+      throws IOException {
     byte[] body = exchange.getRequestBody().readNBytes(LONGEST_BODY + 1);
     if (body.length > LONGEST_BODY) {
       return new Refusal(413, "a request body may have at most " + LONGEST_BODY + " bytes");
@@ -199,8 +207,8 @@ public final class Desk {
     try {
       String number = generation.group(1);
       command =
-          order.request(
-              query,
+          Order.request(
+              url,
               new String(body, StandardCharsets.UTF_8),
               number == null ? null : Long.valueOf(number),
               by);
@@ -219,52 +227,26 @@ public final class Desk {
     return answers.obey(command, reply);
   }
 
-  /** An answer that waits for something to happen. */
-  private interface Waiting {
-    @Nullable Refusal give(Answers guarded) throws IOException;
-  }
-
-  /** Gives it without taking a place from those who wait for nothing. */
-  private @Nullable Refusal patiently(HttpExchange exchange, OpenListener at, Waiting answer)
-      throws IOException {
+  /**
+   * Gives an answer that waits for something, without taking a slot from those that do not.
+   *
+   * @param forbidden asked again after the wait, during which a token may be revoked
+   */
+  private @Nullable Refusal patiently(
+      Resource resource, Supplier<@Nullable Refusal> forbidden, Reply reply) throws IOException {
     if (!listeners.tryAcquire()) {
       return new Refusal(
           UNAVAILABLE,
           LISTENERS + " clients are already waiting for events or packets: try again later",
           Map.of("Retry-After", "10"));
     }
-    Supplier<@Nullable Refusal> forbidden =
-        () -> Access.refusal(at.exposure(), Right.READ, visitors.token(exchange));
     try {
-      Refusal refusal = answer.give(answers.onlyWhile(() -> forbidden.get() == null));
+      Refusal refusal = resource.give(answers.onlyWhile(() -> forbidden.get() == null), reply);
       Refusal revoked = refusal == null ? null : forbidden.get();
       return revoked == null ? refusal : revoked;
     } finally {
       listeners.release();
     }
-  }
-
-  private static @Nullable Refusal events(
-      Answers answers, Resource.Events wanted, HttpExchange exchange, Reply reply)
-      throws IOException {
-    Headers headers = exchange.getRequestHeaders();
-    Long since = wanted.since();
-    String accepted = headers.getFirst("Accept");
-    boolean stream = accepted != null && accepted.contains(EventStream.TYPE);
-    String last = headers.getFirst("Last-Event-ID");
-    if (stream && last != null && last.matches("[0-9]{1,18}")) {
-      since = Long.valueOf(last);
-    }
-    if (!stream) {
-      return answers.give(wanted, reply);
-    }
-    if (exchange.getRequestMethod().equals("HEAD")) {
-      // Without a body nothing would show that the client has left.
-      reply.begin(200, EventStream.TYPE);
-      return null;
-    }
-    EventStream.send(answers::events, since, reply);
-    return null;
   }
 
   /** The web page, and where its users sign in. */
@@ -296,7 +278,7 @@ public final class Desk {
       throw new IOException("the daemon closes this address", e);
     }
     try {
-      return answers.give(resource, reply);
+      return resource.give(answers, reply);
     } finally {
       places.release();
     }

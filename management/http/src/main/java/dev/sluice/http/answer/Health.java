@@ -28,6 +28,9 @@ final class Health {
 
   private Health() {}
 
+  /** About one service, or about one address of the site; with neither, about the director. */
+  record Question(@Nullable String service, @Nullable InetAddress address) {}
+
   /** Why nobody should be sent here; null: clients are served. */
   static @Nullable Refusal refusal(StatusReport report) {
     String reason = reason(report);
@@ -85,7 +88,7 @@ final class Health {
    *
    * @throws IllegalArgumentException a parameter is unknown, empty or no address
    */
-  static Resource.Healthz question(Query query, InetAddress here) {
+  static Question question(Query query, InetAddress here) {
     if (!PARAMETERS.containsAll(query.parameters().keySet())) {
       throw new IllegalArgumentException(
           "/healthz takes 'address' or 'service', and no other parameter");
@@ -93,7 +96,7 @@ final class Health {
     if ("".equals(query.parameters().get("service"))) {
       throw new IllegalArgumentException("'service' must name a service, as 192.0.2.10:80");
     }
-    return new Resource.Healthz(query.text("service"), address(query, here));
+    return new Question(query.text("service"), address(query, here));
   }
 
   /**

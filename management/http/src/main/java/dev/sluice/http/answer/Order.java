@@ -3,52 +3,20 @@ package dev.sluice.http.answer;
 import dev.sluice.api.input.ChangeReader;
 import dev.sluice.api.input.Fields;
 import dev.sluice.api.maintenance.DirectorOrder;
-import dev.sluice.api.maintenance.SiteOrder;
-import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.request.Operation;
+import dev.sluice.api.request.Parameter;
 import dev.sluice.api.request.Request;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The routes that change something, by POST. Each takes {@code dry_run} and {@code If-Match}, and
+ * Reads a POST. Every route that changes something takes {@code dry_run} and {@code If-Match}, and
  * refuses parameters and fields that it would ignore.
  */
-enum Order {
-  CHANGES("/api/v1/changes", Fields.namesOf(ServiceChanges.class)),
-  SWITCHOVER("/api/v1/switchover", Fields.namesOf(SwitchoverOrder.class)),
-  DIRECTOR("/api/v1/director", Fields.namesOf(DirectorOrder.class)),
-  SITE("/api/v1/site", Fields.namesOf(SiteOrder.class)),
-  RELOAD("/api/v1/reload", List.of("force")),
-  ROLLBACK("/api/v1/rollback", List.of());
-
-  private final String path;
-
-  @SuppressWarnings("ImmutableEnumChecker") // an unmodifiable list
-  private final List<String> fields;
-
-  Order(String path, List<String> own) {
-    var all = new ArrayList<>(own);
-    all.addAll(List.of("dry_run", "generation"));
-    this.path = path;
-    this.fields = all.stream().distinct().toList();
-  }
-
-  /** The route of a path; null: it changes nothing, or does not exist. */
-  static @Nullable Order at(String path) {
-    for (Order order : values()) {
-      if (order.path.equals(path)) {
-        return order;
-      }
-    }
-    return null;
-  }
-
-  /** The query parameters of this route. */
-  List<String> parameters() {
-    return this == RELOAD ? List.of("dry_run", "force") : List.of("dry_run");
-  }
+final class Order {
+  private Order() {}
 
   /**
    * The request to the daemon.
@@ -57,49 +25,51 @@ enum Order {
    * @param token its name
    * @throws IllegalArgumentException the query or the body is refused; the message says why
    */
-  Request request(Query query, String body, @Nullable Long ifMatch, String token) {
-    query.refuseUnknown(parameters());
+  static Request request(Arguments url, String body, @Nullable Long ifMatch, String token) {
+    Stream<String> parameters = url.route().parameters().stream().map(Parameter::name);
+    url.query().refuseUnknown(Stream.concat(Stream.of("dry_run"), parameters).toList());
     Fields in = Fields.parse(body.isBlank() ? "{}" : body);
-    if (this == CHANGES) {
+    if (url.operation() == Operation.CHANGES) {
       ChangeReader.refuseBareChange(in);
     }
-    in.refuseUnknown(fields);
-    boolean dryRun = in.flag("dry_run") || query.flag("dry_run");
+    in.refuseUnknown(fields(url));
+    boolean dryRun = in.flag("dry_run") || url.query().flag("dry_run");
     Long inBody = ChangeReader.generation(in);
     if (ifMatch != null && inBody != null && !ifMatch.equals(inBody)) {
       throw in.error("If-Match names generation " + ifMatch + ", but the body names " + inBody);
     }
     Long generation = ifMatch == null ? inBody : ifMatch;
-    return switch (this) {
-      case CHANGES -> {
-        ServiceChanges asked = ChangeReader.changes(in);
-        if (asked.changes().isEmpty()) {
-          throw in.error("'changes' is empty");
-        }
-        yield new Request.ChangeServices(
-            new ServiceChanges(
-                asked.changes(), dryRun, generation, "token " + token, asked.local()));
-      }
-      case SWITCHOVER ->
-          Request.Guarded.of(
-              new Request.Switchover(ChangeReader.switchover(in).withAuthor("token " + token)),
-              dryRun,
-              generation);
-      case DIRECTOR ->
-          Request.Guarded.of(new Request.Director(drain(in, token)), dryRun, generation);
-      case SITE ->
-          Request.Guarded.of(
-              new Request.Site(in.text("name"), drain(in, token)), dryRun, generation);
-      case RELOAD ->
-          Request.Guarded.of(
-              new Request.Reload(in.flag("force") || query.flag("force")), dryRun, generation);
-      case ROLLBACK -> Request.Guarded.of(new Request.Restore(), dryRun, generation);
+    String by = "token " + token;
+    if (url.operation() != Operation.CHANGES) {
+      return Request.Guarded.of(command(url, in, by), dryRun, generation);
+    }
+    ServiceChanges asked = ChangeReader.changes(in);
+    if (asked.changes().isEmpty()) {
+      throw in.error("'changes' is empty");
+    }
+    return new Request.ChangeServices(
+        new ServiceChanges(asked.changes(), dryRun, generation, by, asked.local()));
+  }
+
+  private static List<String> fields(Arguments url) {
+    Class<? extends Record> body = url.route().body();
+    List<String> own = body == null ? url.operation().fields() : Fields.namesOf(body);
+    return Stream.concat(own.stream(), Stream.of("dry_run", "generation")).distinct().toList();
+  }
+
+  /** A route needs a case here only if the fields of its body are not those of its question. */
+  private static Request.Guardable command(Arguments url, Fields in, String by) {
+    return switch (url.operation()) {
+      case SWITCHOVER -> new Request.Switchover(ChangeReader.switchover(in).withAuthor(by));
+      case DIRECTOR -> new Request.Director(drain(in, by));
+      case SITE -> new Request.Site(in.text("name"), drain(in, by));
+      case RELOAD -> new Request.Reload(in.flag("force") || url.flag("force"));
+      default -> (Request.Guardable) url.operation().read(in.with("by", by));
     };
   }
 
-  private static DirectorOrder drain(Fields in, String token) {
+  private static DirectorOrder drain(Fields in, String by) {
     boolean back = in.flag("back");
-    return new DirectorOrder(
-        back, in.flag("force"), in.flag("waits") || back, false, "token " + token);
+    return new DirectorOrder(back, in.flag("force"), in.flag("waits") || back, false, by);
   }
 }

@@ -75,14 +75,14 @@ record Query(Map<String, String> parameters, List<String> repeated) {
   }
 
   /**
-   * A whole number.
+   * A whole number; null: it was not given.
    *
    * @throws IllegalArgumentException it is none, or outside the bounds
    */
-  long number(String name, long standard, long least, long most) {
+  @Nullable Long number(String name, long least, long most) {
     String value = text(name);
     if (value == null) {
-      return standard;
+      return null;
     }
     try {
       long number = Long.parseLong(value);

@@ -2,6 +2,7 @@ package dev.sluice.http.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.request.Right;
 import dev.sluice.api.token.Token;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -23,6 +24,7 @@ class AccessTest {
     "LOOPBACK, METRICS, 200, 200, 200",
     "LOOPBACK, STATUS, 200, 200, 200",
     "LOOPBACK, READ, 401, 200, 200",
+    "LOOPBACK, READ_PRIVATE, 401, 200, 200",
     "LOOPBACK, CHANGE, 401, 403, 200",
     "TLS, HEALTH, 200, 200, 200",
     "TLS, METRICS, 401, 200, 200",

@@ -98,7 +98,7 @@ class HealthTest {
     assertThatThrownBy(() -> Health.question(Query.of("service="), here))
         .hasMessageContaining("'service' must");
     assertThat(Health.question(Query.of("address=this&"), here))
-        .isEqualTo(new Resource.Healthz(null, here));
+        .isEqualTo(new Health.Question(null, here));
   }
 
   @Test

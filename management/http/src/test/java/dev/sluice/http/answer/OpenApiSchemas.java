@@ -4,11 +4,7 @@ import static dev.sluice.http.answer.OpenApiDocument.map;
 
 import dev.sluice.api.Api;
 import dev.sluice.api.OpenEnum;
-import dev.sluice.api.maintenance.DirectorOrder;
-import dev.sluice.api.maintenance.SiteOrder;
-import dev.sluice.api.maintenance.SwitchoverOrder;
-import dev.sluice.api.override.ServiceChange;
-import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.request.Operation;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.VrrpReport;
 import dev.sluice.api.token.SignIn;
@@ -25,19 +21,21 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The JSON schemas of records. */
 final class OpenApiSchemas {
   /** Requests leave out what they do not need, and may have no other fields. */
   private static final Set<Class<?>> REQUESTS =
-      Set.of(
-          ServiceChanges.class,
-          ServiceChange.class,
-          SwitchoverOrder.class,
-          DirectorOrder.class,
-          SiteOrder.class,
-          SignIn.class);
+      Stream.concat(
+              Stream.of(SignIn.class),
+              Stream.of(Operation.values())
+                  .flatMap(operation -> Stream.ofNullable(operation.route()))
+                  .flatMap(route -> Stream.ofNullable(route.body())))
+          .flatMap(OpenApiSchemas::recordsIn)
+          .collect(Collectors.toSet());
 
   private final RecordDocs docs;
   private final Map<String, Object> schemas = new TreeMap<>();
@@ -45,6 +43,18 @@ final class OpenApiSchemas {
 
   OpenApiSchemas(Path root) {
     this.docs = new RecordDocs(root);
+  }
+
+  private static Stream<Class<?>> recordsIn(Type type) {
+    return switch (type) {
+      case ParameterizedType p ->
+          Stream.of(p.getActualTypeArguments()).flatMap(OpenApiSchemas::recordsIn);
+      case Class<?> c when c.isRecord() ->
+          Stream.concat(
+              Stream.of(c),
+              Stream.of(c.getRecordComponents()).flatMap(part -> recordsIn(part.getGenericType())));
+      default -> Stream.empty();
+    };
   }
 
   /** All that were referred to, by name. */

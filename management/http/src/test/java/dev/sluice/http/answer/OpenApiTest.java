@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.http.Site;
 import io.avaje.jsonb.Jsonb;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -71,11 +70,7 @@ class OpenApiTest {
     if (OpenApiDocument.of(root()).get("paths") instanceof Map<?, ?> paths) {
       for (Object path : paths.keySet()) {
         String real = String.valueOf(path).replace("{kind}", "vip").replace("{name}", "192.0.2.10");
-        Query none = Query.of(null);
-        boolean answered =
-            Resource.of(real, none, InetAddress.getLoopbackAddress()) != null
-                || Order.at(real) != null
-                || real.equals(Visitors.PATH);
+        boolean answered = Arguments.of(real, Query.of(null)) != null || real.equals(Visitors.PATH);
         assertThat(answered).as(real).isTrue();
       }
     }

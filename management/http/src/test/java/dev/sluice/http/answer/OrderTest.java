@@ -1,18 +1,31 @@
 package dev.sluice.http.answer;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.api.request.Operation;
 import dev.sluice.api.request.Request;
+import dev.sluice.api.request.Right;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** What is asked for by POST and by headers. */
 class OrderTest {
-  private static Request request(Order order, String query, String body) {
-    return order.request(Query.of(query), body, null, "t");
+  private static Arguments url(Operation order, String query) {
+    return requireNonNull(Arguments.of(requireNonNull(order.route()).path(), Query.of(query)));
+  }
+
+  private static Request request(Operation order, String query, String body) {
+    return Order.request(url(order, query), body, null, "t");
+  }
+
+  private static Stream<Operation> changes() {
+    return Stream.of(Operation.values())
+        .filter(o -> o.right() == Right.CHANGE && o.route() != null);
   }
 
   @ParameterizedTest
@@ -30,31 +43,31 @@ class OrderTest {
     "force=oFF, false"
   })
   void aSwitchIsOnUnlessItSaysOtherwise(String query, boolean on) {
-    assertThat(request(Order.RELOAD, query, "")).isEqualTo(new Request.Reload(on));
+    assertThat(request(Operation.RELOAD, query, "")).isEqualTo(new Request.Reload(on));
   }
 
   @Test
   void aChangeOutsideTheListIsShownWhereItBelongs() {
-    assertThatThrownBy(() -> request(Order.CHANGES, "", "{\"operation\":\"drain\"}"))
+    assertThatThrownBy(() -> request(Operation.CHANGES, "", "{\"operation\":\"drain\"}"))
         .hasMessageContaining("'operation' belongs inside the list 'changes'");
   }
 
   @ParameterizedTest
-  @EnumSource
-  void everyRouteTakesADryRunAndAGeneration(Order order) {
+  @MethodSource("changes")
+  void everyRouteTakesADryRunAndAGeneration(Operation order) {
     String body = validBody(order);
-    assertThat(conditions(order.request(Query.of("dry_run"), body, 7L, "t"))).isEqualTo("true 7");
+    assertThat(conditions(Order.request(url(order, "dry_run"), body, 7L, "t"))).isEqualTo("true 7");
     assertThat(conditions(request(order, "dry_run=off", body))).isEqualTo("false null");
     String inBody =
         body.replaceFirst("\\{", "{\"dry_run\":true,\"generation\":7,").replace(",}", "}");
     assertThat(conditions(request(order, "", inBody))).isEqualTo("true 7");
-    assertThatThrownBy(() -> order.request(Query.of(null), inBody, 8L, "t"))
+    assertThatThrownBy(() -> Order.request(url(order, ""), inBody, 8L, "t"))
         .hasMessageContaining("If-Match names generation 8");
   }
 
   @ParameterizedTest
-  @EnumSource
-  void everyRouteRefusesWhatItWouldIgnore(Order order) {
+  @MethodSource("changes")
+  void everyRouteRefusesWhatItWouldIgnore(Operation order) {
     String body = validBody(order);
     assertThatThrownBy(() -> request(order, "dry-run=1", body))
         .hasMessageContaining("unknown parameter 'dry-run'; did you mean 'dry_run'?");
@@ -64,18 +77,17 @@ class OrderTest {
         .hasMessageContaining("unknown field 'dryRun'; did you mean 'dry_run'?");
     assertThatThrownBy(() -> request(order, "", "dry_run=1")).hasMessageContaining("invalid JSON");
     assertThatThrownBy(() -> request(order, "", body + body)).hasMessageContaining("after the end");
-    if (order != Order.RELOAD) {
+    if (order != Operation.RELOAD) {
       assertThatThrownBy(() -> request(order, "force=1", body)).hasMessageContaining("'force'");
     }
   }
 
-  private static String validBody(Order order) {
+  private static String validBody(Operation order) {
     return switch (order) {
-      case DIRECTOR -> "{}";
       case SITE -> "{\"name\":\"north\"}";
       case CHANGES -> "{\"changes\":[{\"operation\":\"reset\"}],\"by\":\"ann\"}";
       case SWITCHOVER -> "{\"instance\":\"web\"}";
-      case RELOAD, ROLLBACK -> "{}";
+      default -> "{}";
     };
   }
 

@@ -1,4 +1,4 @@
-package dev.sluice.api.input;
+package dev.sluice.api.request;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -7,7 +7,6 @@ import dev.sluice.api.Api;
 import dev.sluice.api.Failure;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
-import dev.sluice.api.request.Request;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -15,9 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A command on the control socket does what was written, or nothing. */
-class RequestReaderTest {
+class StrictReadingTest {
   private static Request read(String line) {
-    return RequestReader.read(line).request();
+    return RequestLine.read(line).request();
   }
 
   private static String change(String fields) {
@@ -115,7 +114,8 @@ class RequestReaderTest {
     String add = "\"operation\":\"add\",\"block\":\"# %s\"";
     assertThat(
             Api.toJson(
-                ((Request.ChangeServices) read(change(add.formatted("\\ud83d\\ude00")))).changes()))
+                ((Request.ChangeServices) read(change(add.formatted("\\ud83d\\ude00"))))
+                    .services()))
         .contains("# " + Character.toString(0x1f600));
     for (String half : List.of("f\\udcfcr", "\\ud83d", "\\ude00\\ud83d")) {
       assertRefused(change(add.formatted(half)), "not valid Unicode");

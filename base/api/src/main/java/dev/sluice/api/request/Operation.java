@@ -1,0 +1,409 @@
+package dev.sluice.api.request;
+
+import static dev.sluice.api.request.Parameter.choice;
+import static dev.sluice.api.request.Parameter.flag;
+import static dev.sluice.api.request.Parameter.number;
+import static dev.sluice.api.request.Parameter.requiredText;
+import static dev.sluice.api.request.Parameter.text;
+
+import dev.sluice.api.MetricsText;
+import dev.sluice.api.config.ActiveConfiguration;
+import dev.sluice.api.config.DiffAnswer;
+import dev.sluice.api.config.DriftAnswer;
+import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.event.EventList;
+import dev.sluice.api.input.Fields;
+import dev.sluice.api.ipvs.IpvsAnswer;
+import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.maintenance.ServerWaitAnswer;
+import dev.sluice.api.maintenance.SiteOrder;
+import dev.sluice.api.maintenance.StopAnswer;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
+import dev.sluice.api.maintenance.SwitchoverOrder;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.rollout.ChangePreview;
+import dev.sluice.api.rollout.KnownRevisions;
+import dev.sluice.api.rollout.RunningFiles;
+import dev.sluice.api.rollout.VipProbe;
+import dev.sluice.api.status.Overview;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.TrafficHistory;
+import dev.sluice.api.trace.TraceAnswer;
+import dev.sluice.api.trace.WhichAnswer;
+import dev.sluice.api.why.WhyAnswer;
+import java.lang.reflect.InvocationTargetException;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Everything that the daemon can be asked. A row has the verb on the control socket, the question,
+ * the answer, the right that a client needs, and the HTTP route. The socket, the HTTP server and
+ * the OpenAPI document follow from it; docs/development/walkthroughs.md#a-command says how to add
+ * one.
+ *
+ * <p>Every command loads this table, so it holds no lambdas: linking them would slow the start.
+ */
+public enum Operation {
+  // Monitoring
+
+  HEALTH(
+      Right.HEALTH,
+      Route.at("/healthz", "getHealth", "Whether clients that are sent to this director are served")
+          .with(
+              text("service", "one service, as 192.0.2.10:80 or by name"),
+              text(
+                  "address",
+                  "instead: whether the site wants clients at a virtual address; this: the one that is asked"))
+          .failsWith(503)),
+  METRICS(
+      "metrics",
+      Request.Metrics.class,
+      MetricsText.class,
+      Right.METRICS,
+      Route.at("/metrics", "getMetrics", "The metrics, in the text format of Prometheus")
+          .with(flag("exporter_names", "also under the names of keepalived's exporters"))),
+  EXPORTER_METRICS(
+      "exporter-metrics", Request.ExporterMetrics.class, MetricsText.class, Right.METRICS),
+  STATUS(
+      "status",
+      Request.Status.class,
+      StatusReport.class,
+      Right.STATUS,
+      Route.at("/api/v1/status", "getStatus", "The daemon without its services")),
+  TEXT("text", Request.Text.class, MetricsText.class, Right.READ),
+  OVERVIEW(
+      "overview",
+      Request.Overview.class,
+      Overview.class,
+      Right.STATUS,
+      Route.at(
+              "/api/v1/overview",
+              "getOverview",
+              "The cluster at one glance: directors, warnings, services without servers")
+          .with(
+              number(
+                  "since",
+                  0,
+                  Long.MAX_VALUE,
+                  "the edition of an answer: only services that changed since; 0 for the first"))
+          .compressed()),
+  HISTORY(
+      "history",
+      Request.History.class,
+      TrafficHistory.class,
+      Right.STATUS,
+      Route.at("/api/v1/history", "getHistory", "The traffic of the last hour")
+          .with(
+              text(
+                  "service",
+                  "a name, or as 192.0.2.10:80/tcp; only the busiest 200 have a history"))
+          .failsWith(404)),
+  SERVICES(
+      Right.STATUS,
+      Route.at(
+              "/api/v1/services",
+              "listServices",
+              "The services with their servers, a page at a time")
+          .with(
+              text("name", "of the service, or of one of its servers"),
+              text("state", "up, degraded, below_quorum, down or never_reached"))
+          .paged("services", StatusReport.Service.class)),
+  SERVICE(
+      Right.STATUS,
+      Route.at("/api/v1/services/{name}", "getService", "One service")
+          .with(requiredText("name", "its name, or 192.0.2.10:80/tcp; shorter where that is clear"))
+          .failsWith(404, 409)),
+  EVENTS(
+      "events",
+      Request.Events.class,
+      EventList.class,
+      Right.READ,
+      Route.at(
+              "/api/v1/events",
+              "listEvents",
+              "What happened; with 'Accept: text/event-stream' a stream of what happens")
+          .with(
+              number(
+                  "since", 0, Long.MAX_VALUE, "those after this number; without it only new ones"),
+              number("wait_seconds", 0, 60, "for one, where there is none; up to 60"))
+          .waiting()),
+  OPEN_API(Right.STATUS, Route.at("/api/v1/openapi.json", "getOpenApi", "This API's description")),
+
+  // Troubleshooting
+
+  WHY(
+      "why",
+      Request.Why.class,
+      WhyAnswer.class,
+      Right.STATUS,
+      Route.at("/api/v1/why/{kind}/{name}", "why", "Why an object has its state, with the evidence")
+          .with(
+              choice(
+                  "kind",
+                  WhyAnswer.KINDS,
+                  "instance or vip (answered by Why; an announced vip by WhyAnnounced), service, real"),
+              requiredText("name", "its name, or its address"))
+          .failsWith(404)),
+  CONNECTIONS(
+      "ipvs-connections",
+      Request.Connections.class,
+      IpvsTable.class,
+      Right.READ,
+      Route.at("/api/v1/connections", "listConnections", "The connections, a page at a time")
+          .with(
+              text("client", "an address"),
+              text("virtual", "the address or name of a service"),
+              text("server", "the address or name of a real server"))
+          .paged("connections", IpvsTable.Connection.class)),
+  WHICH(
+      "which",
+      Request.Which.class,
+      WhichAnswer.class,
+      Right.READ_PRIVATE,
+      Route.at(
+              "/api/v1/which",
+              "which",
+              "The server that a client would get now, and why; asking changes nothing")
+          .with(
+              requiredText("client", "its address, with or without port"),
+              requiredText("service", "where it connects to, as 192.0.2.10:80 or by name"),
+              text("protocol", "tcp, udp or sctp; else that of the service there"),
+              text("device", "where its packets come in; else any"))
+          .failsWith(400)),
+  TRACE(
+      "trace",
+      Request.Trace.class,
+      TraceAnswer.class,
+      Right.READ_PRIVATE,
+      Route.at(
+              "/api/v1/trace",
+              "trace",
+              "Packets as the forwarding plane sees them, with its verdicts")
+          .with(
+              text("host", "an address, a name, or a network as ADDRESS/BITS"),
+              number("port", 0, 65_535, "of one of the packet's ends"),
+              number("count", 1, 10_000, "answer when there are so many; 1000 without it"),
+              number("seconds", 0, 60, "answer then at the latest, up to 60; 5 without it"),
+              number("after", 0, Integer.MAX_VALUE, "'last' of the answer before, to miss none"))
+          .waiting()),
+  CONFIGURATION(
+      "configuration",
+      Request.ShowConfiguration.class,
+      ActiveConfiguration.class,
+      Right.READ_PRIVATE,
+      Route.at(
+              "/api/v1/configuration",
+              "getConfiguration",
+              "The active configuration, without secrets")
+          .with(text("search", "only the top-level blocks that contain this text"))
+          .compressed()),
+  DIFF(
+      "diff",
+      Request.Diff.class,
+      DiffAnswer.class,
+      Right.READ_PRIVATE,
+      Route.at("/api/v1/diff", "getDiff", "What a reload would change now")),
+  DRIFT(
+      "diff-peers",
+      Request.DiffPeers.class,
+      DriftAnswer.class,
+      Right.READ_PRIVATE,
+      Route.at("/api/v1/drift", "getDrift", "How the services of the peers differ")),
+
+  // Maintenance
+
+  CHANGES(
+      "change-services",
+      Request.ChangeServices.class,
+      ServiceChangesAnswer.class,
+      Right.CHANGE,
+      Route.at(
+              "/api/v1/changes",
+              "changeServices",
+              "Set runtime overrides of servers and services, all or nothing")
+          .withBody(ServiceChanges.class)),
+  SWITCHOVER(
+      "switchover",
+      Request.Switchover.class,
+      SwitchoverAnswer.class,
+      Right.CHANGE,
+      Route.at(
+              "/api/v1/switchover",
+              "switchover",
+              "Give the addresses of a VRRP instance to another director")
+          .withBody(SwitchoverOrder.class)),
+  DIRECTOR(
+      "director",
+      Request.Director.class,
+      DirectorAnswer.class,
+      Right.CHANGE,
+      Route.at(
+              "/api/v1/director",
+              "drainDirector",
+              "Give all addresses of this director to the others, or take them back")
+          .withBody(DirectorOrder.class)),
+  SITE(
+      "site",
+      Request.Site.class,
+      DirectorAnswer.class,
+      Right.CHANGE,
+      Route.at(
+              "/api/v1/site",
+              "drainSite",
+              "Send the clients of a site to other sites, or let them return")
+          .withBody(SiteOrder.class)),
+  WAIT(
+      "wait",
+      Request.Wait.class,
+      ServerWaitAnswer.class,
+      Right.READ,
+      Route.at(
+              "/api/v1/wait",
+              "waitForServers",
+              "Wait until servers are drained, or up; 409: they are not, and with Retry-After they may be later")
+          .with(
+              text("until", "drained (without it) or up"),
+              text("real", "a server's name or address; without it all of the service"),
+              text("service", "only there; without it every service that has the server"),
+              text("site", "instead: until the clients have left this drained site"),
+              number("wait_seconds", 0, ServerWait.MOST_SECONDS, "up to 60, as without it"))
+          .failsWith(400, 404, 409)
+          .waiting()),
+
+  // The configuration and the daemon's life
+
+  RELOAD(
+      "reload",
+      Request.Reload.class,
+      ReloadAnswer.class,
+      Right.CHANGE,
+      Route.at("/api/v1/reload", "reload", "Reload the configuration")
+          .with(flag("force", "also if everything that is running would be removed"))),
+  RESTORE(
+      "restore",
+      Request.Restore.class,
+      ReloadAnswer.class,
+      Right.CHANGE,
+      Route.at(
+          "/api/v1/rollback",
+          "rollback",
+          "End a trial; without one, restore the previous configuration file")),
+  APPLY("apply", Request.Apply.class, ReloadAnswer.class, Right.CHANGE),
+  ROLLBACK("rollback", Request.Rollback.class, ReloadAnswer.class, Right.CHANGE),
+  STOP("stop", Request.Stop.class, StopAnswer.class, Right.CHANGE),
+
+  // apply --all
+
+  FILES("files", Request.ListFiles.class, RunningFiles.class, Right.READ_PRIVATE),
+  PREVIEW("preview", Request.Preview.class, ChangePreview.class, Right.READ_PRIVATE),
+  PROBE_VIPS("probe-vips", Request.ProbeVips.class, VipProbe.Results.class, Right.READ_PRIVATE),
+  REVISION("revision", Request.Revise.class, KnownRevisions.class, Right.CHANGE),
+
+  // ipvsadm
+
+  IPVS_TABLE("ipvs-table", Request.Services.class, IpvsTable.class, Right.STATUS),
+  IPVS_TEMPLATES("ipvs-templates", Request.Templates.class, IpvsTable.class, Right.STATUS),
+  IPVS_CHANGE("ipvs-change", Request.Change.class, IpvsAnswer.class, Right.CHANGE);
+
+  private final @Nullable String verb;
+  private final @Nullable Class<? extends Record> question;
+  private final @Nullable Class<?> answer;
+  private final Right right;
+
+  @SuppressWarnings("ImmutableEnumChecker") // only the rows above set its properties
+  private final @Nullable Route route;
+
+  /** Only on the control socket. */
+  <Q extends Record & Request> Operation(
+      String verb, Class<Q> question, Class<?> answer, Right right) {
+    this(verb, question, answer, right, null);
+  }
+
+  /** Only by HTTP, which makes the answer from those of other operations. */
+  Operation(Right right, Route route) {
+    this(null, null, null, right, route);
+  }
+
+  <Q extends Record & Request> Operation(
+      @Nullable String verb,
+      @Nullable Class<Q> question,
+      @Nullable Class<?> answer,
+      Right right,
+      @Nullable Route route) {
+    this.verb = verb;
+    this.question = question;
+    this.answer = answer;
+    this.right = right;
+    this.route = route;
+  }
+
+  /** The operation of a verb on the control socket; null: there is none. */
+  static @Nullable Operation named(String verb) {
+    for (Operation operation : values()) {
+      if (verb.equals(operation.verb)) {
+        return operation;
+      }
+    }
+    return null;
+  }
+
+  static Operation of(Class<? extends Request> question) {
+    for (Operation operation : values()) {
+      if (operation.question == question) {
+        return operation;
+      }
+    }
+    throw new IllegalStateException(question + " has no row in " + Operation.class);
+  }
+
+  /**
+   * Reads the question by its record's {@code static read(Fields)}. A record without components
+   * needs none.
+   *
+   * @throws IllegalArgumentException it is refused; the message says why
+   */
+  public Request read(Fields in) {
+    Class<? extends Record> type = Objects.requireNonNull(question);
+    try {
+      return (Request)
+          (fields().isEmpty()
+              ? type.getDeclaredConstructor().newInstance()
+              : type.getDeclaredMethod("read", Fields.class).invoke(null, in));
+    } catch (ReflectiveOperationException e) {
+      if (e instanceof InvocationTargetException
+          && e.getCause() instanceof RuntimeException cause) {
+        throw cause;
+      }
+      throw new IllegalStateException(type + " needs a static method read(Fields)", e);
+    }
+  }
+
+  /** The names of the question's fields in JSON. */
+  public List<String> fields() {
+    return Fields.namesOf(Objects.requireNonNull(question));
+  }
+
+  /** The word on the control socket; not of an operation that only HTTP has. */
+  public String verb() {
+    return Objects.requireNonNull(verb);
+  }
+
+  /** The record that the daemon answers with; not of an operation that only HTTP has. */
+  public Class<?> answer() {
+    return Objects.requireNonNull(answer);
+  }
+
+  public Right right() {
+    return right;
+  }
+
+  /** Null: HTTP does not offer it. */
+  public @Nullable Route route() {
+    return route;
+  }
+}
