@@ -12,6 +12,8 @@
   <properties>
     <!-- A test counts what optimised code allocates. -->
     <jit.level>4</jit.level>
+    <!-- Other modules need its test-jar, also when only their own tests are selected. -->
+    <maven.test.skip>false</maven.test.skip>
   </properties>
 
   <build>
@@ -28,6 +30,22 @@
                 <arg>--add-modules=jdk.management</arg>
                 <arg>--add-reads=dev.sluice.linux=java.management,jdk.management</arg>
               </compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <includes>
+                <include>**/testing/*</include>
+              </includes>
             </configuration>
           </execution>
         </executions>

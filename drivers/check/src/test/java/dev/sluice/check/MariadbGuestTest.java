@@ -3,7 +3,7 @@ package dev.sluice.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.check.Checker;
-import dev.sluice.linux.NetworkNamespace;
+import dev.sluice.linux.testing.TestNet;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,29 +29,29 @@ import org.junit.jupiter.api.Timeout;
 @Tag("rest")
 @Timeout(180)
 class MariadbGuestTest {
-  private static final String NAME = "slcmy" + ProcessHandle.current().pid();
   private static final InetAddress ADDRESS = InetAddress.ofLiteral("10.97.0.1");
   private static final int PORT = 3306;
 
   private final List<Process> started = new ArrayList<>();
-  private final Path names = Path.of("/etc/netns", NAME);
+  @AutoClose private TestNet net;
+  private String host;
+  private Path names;
   private @Nullable Path data;
 
   @BeforeEach
   void serve() throws Exception {
-    boolean root = ProcessHandle.current().info().user().filter("root"::equals).isPresent();
-    Assumptions.assumeTrue(root, "needs root: ./dev test");
+    net = new TestNet();
     Assumptions.assumeTrue(
         Files.isExecutable(Path.of("/usr/sbin/mariadbd")),
         "needs mariadbd: apt-get install mariadb-server");
+    host = net.namespace("h");
+    names = Path.of("/etc/netns", host);
     Path dir = Files.createTempDirectory("slc-my");
     data = dir;
     Files.createDirectories(names);
     Files.writeString(names.resolve("hosts"), "127.0.0.1 localhost\n10.97.0.1 director.test\n");
     Files.writeString(names.resolve("resolv.conf"), "");
-    run("ip", "netns", "add", NAME);
-    run("ip", "-n", NAME, "link", "set", "lo", "up");
-    run("ip", "-n", NAME, "address", "add", "10.97.0.1/32", "dev", "lo");
+    TestNet.all(host, "address add 10.97.0.1/32 dev lo");
     run("chown", "mysql", dir.toString());
     run("mariadb-install-db", "--no-defaults", "--user=mysql", "--datadir=" + dir);
     Path init =
@@ -67,7 +68,7 @@ class MariadbGuestTest {
             "ip",
             "netns",
             "exec",
-            NAME,
+            host,
             "mariadbd",
             "--no-defaults",
             "--user=mysql",
@@ -87,7 +88,6 @@ class MariadbGuestTest {
       p.destroyForcibly().waitFor();
     }
     if (data != null) {
-      run("ip", "netns", "delete", NAME);
       run("rm", "-rf", data.toString(), names.toString());
     }
   }
@@ -119,8 +119,7 @@ class MariadbGuestTest {
   @Test
   void aGuestIsNoBrokenConnection() throws Exception {
     var recorder = new Recorder();
-    try (CheckEngine engine =
-        NetworkNamespace.in(NetworkNamespace.named(NAME), () -> CheckEngine.start(recorder))) {
+    try (CheckEngine engine = TestNet.in(host, () -> CheckEngine.start(recorder))) {
       engine.apply(List.of(target(1, null)));
       CheckResult up = recorder.await(r -> r.outcome() != null && r.outcome().passed());
       assertThat(up.evidence()).contains("serves; refuses the user sluice: 1045");

@@ -2,7 +2,7 @@ package dev.sluice.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.linux.NetworkNamespace;
+import dev.sluice.linux.testing.TestNet;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,22 +16,14 @@ import org.junit.jupiter.api.Timeout;
 @Tag("netns")
 @Timeout(120)
 class RejectedCheckTest {
-  private static final String NAME = "slcrej" + ProcessHandle.current().pid();
   private static final Duration HOUR = Duration.ofHours(1);
   private static final String RULES =
       "add table inet f; add chain inet f in { type filter hook input priority 0; };"
           + " add rule inet f in tcp dport 80 reject";
 
-  private static void run(String... command) throws Exception {
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String said = process.inputReader().readAllAsString();
-    assertThat(process.waitFor()).as(said).isZero();
-  }
-
-  private static CheckResult result(int port) throws Exception {
+  private static CheckResult result(String host, int port) throws Exception {
     var recorder = new Recorder();
-    try (CheckEngine engine =
-        NetworkNamespace.in(NetworkNamespace.named(NAME), () -> CheckEngine.start(recorder))) {
+    try (CheckEngine engine = TestNet.in(host, () -> CheckEngine.start(recorder))) {
       var check = Checks.tcp(port, Checks.pace(HOUR, 0, HOUR, false));
       engine.apply(List.of(new CheckTarget(Checks.id(1, 0), check)));
       return recorder.first();
@@ -40,19 +32,14 @@ class RejectedCheckTest {
 
   @Test
   void onlyAResetCountsAsRefusing() throws Exception {
-    boolean root = ProcessHandle.current().info().user().filter("root"::equals).isPresent();
-    Assumptions.assumeTrue(root, "needs root: ./dev test");
     Assumptions.assumeTrue(Files.isExecutable(Path.of("/usr/sbin/nft")), "needs nftables");
-    run("ip", "netns", "add", NAME);
-    try {
-      run("ip", "-n", NAME, "link", "set", "lo", "up");
-      run("ip", "netns", "exec", NAME, "/usr/sbin/nft", RULES);
-      assertThat(result(81).refusing()).isTrue();
-      CheckResult rejected = result(80);
+    try (var net = new TestNet()) {
+      String host = net.namespace("h");
+      TestNet.ip("netns", "exec", host, "/usr/sbin/nft", RULES);
+      assertThat(result(host, 81).refusing()).isTrue();
+      CheckResult rejected = result(host, 80);
       assertThat(rejected.evidence()).isEqualTo("connection refused by an ICMP error");
       assertThat(rejected.refusing()).isFalse();
-    } finally {
-      run("ip", "netns", "delete", NAME);
     }
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.TwoNamespaces;
 import dev.sluice.linux.netlink.CarrierProbe.Way;
+import dev.sluice.linux.testing.TestNet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -19,10 +20,12 @@ class CarrierProbeTest {
             try (CarrierProbe probe = CarrierProbe.open()) {
               assertThat(probe.carrier("left", Way.ETHTOOL)).contains(true);
               assertThat(probe.carrier("left", Way.IOCTL)).contains(true);
-              String _ = TwoNamespaces.ip("-n", pair.right, "link", "set", "right", "down");
+              String _ = TestNet.ip("-n", pair.right, "link", "set", "right", "down");
               assertThat(probe.carrier("left", Way.ETHTOOL)).contains(false);
-              TwoNamespaces.await(
-                  "the kernel to notice", () -> !probe.carrier("left", Way.IOCTL).orElseThrow());
+              TestNet.await(
+                  "the kernel to notice",
+                  () -> !probe.carrier("left", Way.IOCTL).orElseThrow(),
+                  () -> "a carrier");
               // A veth has no transceiver, and what does not exist has nothing.
               assertThat(probe.carrier("left", Way.MII)).isEmpty();
               assertThat(probe.carrier("nowhere", Way.ETHTOOL)).isEmpty();

@@ -11,6 +11,7 @@ import dev.sluice.linux.TwoNamespaces;
 import dev.sluice.linux.UnsupportedKernelException;
 import dev.sluice.linux.nftables.NftTable;
 import dev.sluice.linux.nftables.Nftables;
+import dev.sluice.linux.testing.TestNet;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -61,7 +62,7 @@ class LinkNetlinkTest {
             links.disableAddressGeneration(made.index());
             netlink.setUp(made.index(), true);
             assertThat(netlink.link("vrrp.51").orElseThrow().up()).isTrue();
-            assertThat(TwoNamespaces.ip("-n", pair.left, "-d", "link", "show", "vrrp.51"))
+            assertThat(TestNet.ip("-n", pair.left, "-d", "link", "show", "vrrp.51"))
                 .contains("macvlan mode private")
                 .contains("addrgenmode none")
                 .contains("group 7");

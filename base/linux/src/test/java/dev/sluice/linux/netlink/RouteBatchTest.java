@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.TwoNamespaces;
+import dev.sluice.linux.testing.TestNet;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,8 +24,7 @@ class RouteBatchTest {
   @BeforeAll
   void make() throws Exception {
     pair = TwoNamespaces.make();
-    String _ =
-        TwoNamespaces.ip("-n", pair.left, "addr", "add", "fd77::1/64", "dev", "left", "nodad");
+    String _ = TestNet.ip("-n", pair.left, "addr", "add", "fd77::1/64", "dev", "left", "nodad");
   }
 
   @AfterAll
@@ -318,7 +318,7 @@ class RouteBatchTest {
             outcome.failure().is(Errno.EOPNOTSUPP), "this kernel has no light-weight tunnels");
       }
       assertThat(outcome.failure()).isNull();
-      assertThat(TwoNamespaces.ip("-n", pair.left, "route", "show", "10.95.0.0/16"))
+      assertThat(TestNet.ip("-n", pair.left, "route", "show", "10.95.0.0/16"))
           .contains("encap ip id 7 src 0.0.0.0 dst 10.77.0.2 ttl 3");
       allOk(netlink.batch().delete(route));
     });

@@ -9,6 +9,7 @@ import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.TwoNamespaces;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.socket.Sockets;
+import dev.sluice.linux.testing.TestNet;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -222,21 +223,21 @@ class RouteNetlinkTest {
       assertThat(netlink.routeTo(far)).isEmpty();
       assertThat(netlink.routeTo(InetAddress.ofLiteral("2001:db8:1::1"))).isEmpty();
       String add = "-n " + pair.left + " route add 198.51.100.0/24 via 10.77.0.2 mtu lock 1300";
-      String _ = TwoNamespaces.ip(add.split(" ", -1));
+      String _ = TestNet.ip(add.split(" ", -1));
       events.until(
           e -> e instanceof RouteEvent.RouteChanged(Route route) && RIGHT.equals(route.gateway()));
       assertThat(netlink.routeTo(far).orElseThrow().gateway()).isEqualTo(RIGHT);
       assertThat(netlink.routeTo(far).orElseThrow().mtu()).isEqualTo(1300);
       assertThat(netlink.routes()).anyMatch(r -> RIGHT.equals(r.gateway()));
       String _ =
-          TwoNamespaces.ip("-n", pair.left, "route", "add", "local", "192.0.2.0/25", "dev", "left");
+          TestNet.ip("-n", pair.left, "route", "add", "local", "192.0.2.0/25", "dev", "left");
       assertThat(netlink.localRoutes())
           .allMatch(Route::local)
           .anyMatch(r -> r.covers(InetAddress.ofLiteral("10.77.0.1")) && r.prefixLength() == 32)
           .anyMatch(r -> r.covers(InetAddress.ofLiteral("192.0.2.127")))
           .noneMatch(r -> r.covers(InetAddress.ofLiteral("192.0.2.128")))
           .noneMatch(r -> r.covers(far));
-      String _ = TwoNamespaces.ip("-n", pair.left, "route", "delete", "198.51.100.0/24");
+      String _ = TestNet.ip("-n", pair.left, "route", "delete", "198.51.100.0/24");
       events.until(
           e -> e instanceof RouteEvent.RouteRemoved(Route route) && RIGHT.equals(route.gateway()));
     });
@@ -276,8 +277,7 @@ class RouteNetlinkTest {
       InetAddress router = InetAddress.ofLiteral("10.77.0.9");
       String mac = "02:00:00:00:00:09";
       String _ =
-          TwoNamespaces.ip(
-              "-n", pair.left, "neigh", "add", "10.77.0.9", "lladdr", mac, "dev", "left");
+          TestNet.ip("-n", pair.left, "neigh", "add", "10.77.0.9", "lladdr", mac, "dev", "left");
       netlink.probeNeighbour(index, router);
       assertThat(netlink.neighbour(index, router).map(Neighbour::state))
           .contains(Neighbour.PERMANENT);
@@ -297,14 +297,14 @@ class RouteNetlinkTest {
                 events.until(e -> isLeft(e) && link(e).running());
               }
               // The far end goes down: our side is up, but has no carrier.
-              String _ = TwoNamespaces.ip("-n", own.right, "link", "set", "right", "down");
+              String _ = TestNet.ip("-n", own.right, "link", "set", "right", "down");
               events.until(e -> isLeft(e) && link(e).up() && !link(e).running());
               netlink.setUp(index, false);
               events.until(e -> isLeft(e) && !link(e).up());
               netlink.setUp(index, true);
-              String _ = TwoNamespaces.ip("-n", own.right, "link", "set", "right", "up");
+              String _ = TestNet.ip("-n", own.right, "link", "set", "right", "up");
               events.until(e -> isLeft(e) && link(e).running());
-              String _ = TwoNamespaces.ip("-n", own.left, "link", "delete", "left");
+              String _ = TestNet.ip("-n", own.left, "link", "delete", "left");
               events.until(
                   e -> e instanceof RouteEvent.LinkRemoved(Link gone) && gone.index() == index);
             }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.linux.TwoNamespaces;
+import dev.sluice.linux.testing.TestNet;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.Set;
@@ -38,7 +39,7 @@ class SourceAddressTest {
   }
 
   private static void ip(TwoNamespaces pair, String what, String address) throws Exception {
-    String _ = TwoNamespaces.ip("-n", pair.left, "address", what, address, "dev", "left");
+    String _ = TestNet.ip("-n", pair.left, "address", what, address, "dev", "left");
   }
 
   private static InetAddress to(TwoNamespaces pair, String destination) throws Exception {
@@ -75,8 +76,7 @@ class SourceAddressTest {
           .hasMessageContaining("10.76.0.1/24");
       // Of IPv6 there is the link-local one, which the servers on the link answer.
       String _ =
-          TwoNamespaces.ip(
-              "-n", pair.left, "address", "add", "fe80::77/64", "dev", "left", "nodad");
+          TestNet.ip("-n", pair.left, "address", "add", "fe80::77/64", "dev", "left", "nodad");
       virtual(pair, "fd76::1", 64);
       assertThat(to(pair, "fd76::2")).matches(InetAddress::isLinkLocalAddress);
     }
@@ -88,9 +88,8 @@ class SourceAddressTest {
       virtual(pair, "10.76.0.100", 24);
       virtual(pair, "fd76::100", 64);
       ip(pair, "add", "fe80::77/64");
-      String _ = TwoNamespaces.ip("-n", pair.left, "route", "add", "default", "via", "10.76.0.254");
-      String _ =
-          TwoNamespaces.ip("-n", pair.left, "-6", "route", "add", "default", "via", "fd76::fe");
+      String _ = TestNet.ip("-n", pair.left, "route", "add", "default", "via", "10.76.0.254");
+      String _ = TestNet.ip("-n", pair.left, "-6", "route", "add", "default", "via", "fd76::fe");
       avoid("10.76.0.100", "fd76::100");
       assertThat(to(pair, "10.99.0.1")).as("its router does not know 10.77.0.1").isNull();
       assertThat(to(pair, "fd99::1")).as("routers do not forward link-local ones").isNull();
@@ -98,8 +97,7 @@ class SourceAddressTest {
 
       virtual(pair, "10.75.0.100", 24);
       ip(pair, "add", "10.75.0.1/24");
-      String _ =
-          TwoNamespaces.ip("-n", pair.left, "route", "add", "10.98.0.0/16", "via", "10.75.0.254");
+      String _ = TestNet.ip("-n", pair.left, "route", "add", "10.98.0.0/16", "via", "10.75.0.254");
       avoid("10.75.0.100");
       assertThat(to(pair, "10.98.0.1")).isEqualTo(InetAddress.ofLiteral("10.75.0.1"));
     }

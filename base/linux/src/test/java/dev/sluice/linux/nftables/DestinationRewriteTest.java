@@ -7,6 +7,7 @@ import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.linux.socket.StreamSocket;
+import dev.sluice.linux.testing.TestNet;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -31,10 +32,10 @@ class DestinationRewriteTest {
         if (vip.contains(":")) {
           String own = place[1].equals("left") ? "fd77::1/64" : "fd77::2/64";
           String device = place[1].equals("left") ? "left" : "right";
-          TwoNamespaces.ip("-n", place[0], "address", "add", own, "dev", device, "nodad");
+          TestNet.ip("-n", place[0], "address", "add", own, "dev", device, "nodad");
         }
         // Deprecated, as the daemon has it: else IPv6 takes it for the source once it is usable.
-        TwoNamespaces.ip(
+        TestNet.ip(
             "-n",
             place[0],
             "address",
@@ -54,7 +55,7 @@ class DestinationRewriteTest {
           }
         }
         // Without the address it is no real server, though it listens.
-        TwoNamespaces.ip("-n", machines.right, "address", "delete", vip + "/" + bits, "dev", "lo");
+        TestNet.ip("-n", machines.right, "address", "delete", vip + "/" + bits, "dev", "lo");
         assertThat(connected(machines, host, vip, server.getLocalPort(), 1_500)).isNotZero();
       }
       assertThat(tables(machines)).isEmpty();

@@ -11,6 +11,7 @@ import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.TwoNamespaces;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.testing.TestNet;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.net.Inet4Address;
@@ -210,8 +211,7 @@ class RawSocketTest {
   void ipv6Multicast() throws Exception {
     InetAddress group = InetAddress.ofLiteral("ff02::12");
     InetAddress source = InetAddress.ofLiteral("fe80::77:1");
-    String _ =
-        TwoNamespaces.ip("-n", pair.left, "addr", "add", "fe80::77:1/64", "dev", "left", "nodad");
+    String _ = TestNet.ip("-n", pair.left, "addr", "add", "fe80::77:1/64", "dev", "left", "nodad");
     int right = pair.inRight(() -> ifindex("right"));
     int left = pair.inLeft(() -> ifindex("left"));
     PacketBuffer buffer = new PacketBuffer(Arena.ofAuto(), 2048);
@@ -299,7 +299,7 @@ class RawSocketTest {
 
   @Test
   void aNamespaceHasItsOwnSysctls() throws Exception {
-    String _ = TwoNamespaces.ip("netns", "exec", pair.left, "true");
+    String _ = TestNet.ip("netns", "exec", pair.left, "true");
     Void _ =
         pair.inLeft(() -> {
           String name = Sysctl.of("ipv4", "left", "arp_ignore");

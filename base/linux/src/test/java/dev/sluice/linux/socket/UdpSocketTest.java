@@ -7,6 +7,7 @@ import dev.sluice.linux.Errno;
 import dev.sluice.linux.TwoNamespaces;
 import dev.sluice.linux.process.PortOwner;
 import dev.sluice.linux.socket.RawIpSocket.Family;
+import dev.sluice.linux.testing.TestNet;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
@@ -30,8 +31,8 @@ class UdpSocketTest {
   @BeforeAll
   void make() throws Exception {
     pair = TwoNamespaces.make();
-    TwoNamespaces.ip("-n", pair.left, "address", "add", "fd77::1/64", "dev", "left", "nodad");
-    TwoNamespaces.ip("-n", pair.right, "address", "add", "fd77::2/64", "dev", "right", "nodad");
+    TestNet.ip("-n", pair.left, "address", "add", "fd77::1/64", "dev", "left", "nodad");
+    TestNet.ip("-n", pair.right, "address", "add", "fd77::2/64", "dev", "right", "nodad");
   }
 
   @AfterAll
@@ -44,12 +45,13 @@ class UdpSocketTest {
   /** Waits for a datagram, which may be held back until its neighbour is resolved. */
   private static int next(IntSupplier receive) throws Exception {
     int[] length = new int[1];
-    TwoNamespaces.await(
+    TestNet.await(
         "a datagram",
         () -> {
           length[0] = receive.getAsInt();
           return length[0] != -Errno.EAGAIN;
-        });
+        },
+        () -> "none");
     return length[0];
   }
 
@@ -150,8 +152,8 @@ class UdpSocketTest {
 
   @Test
   void aFilterPassesChosenSenders() throws Exception {
-    TwoNamespaces.ip("-n", pair.left, "address", "add", "10.77.0.3/24", "dev", "left");
-    TwoNamespaces.ip("-n", pair.left, "address", "add", "fd77::3/64", "dev", "left", "nodad");
+    TestNet.ip("-n", pair.left, "address", "add", "10.77.0.3/24", "dev", "left");
+    TestNet.ip("-n", pair.left, "address", "add", "fd77::3/64", "dev", "left", "nodad");
     isSentBy("10.77.0.1", "10.77.0.3", "10.77.0.2");
     isSentBy("fd77::1", "fd77::3", "fd77::2");
   }

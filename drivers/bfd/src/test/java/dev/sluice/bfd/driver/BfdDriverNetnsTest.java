@@ -18,6 +18,7 @@ import dev.sluice.bfd.driver.RealPeer.Wish;
 import dev.sluice.linux.socket.PacketDestination;
 import dev.sluice.linux.socket.RawIpSocket.Family;
 import dev.sluice.linux.socket.UdpSocket;
+import dev.sluice.linux.testing.TestNet;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -51,14 +52,16 @@ class BfdDriverNetnsTest {
 
   @Test
   void aCutIsToldToTheOneWhoStillHears() {
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
       a.apply(to(B, 50, 3 * PATIENT));
       b.apply(to(A, 50, PATIENT)).await(BfdState.UP);
       a.awaitUp(DETECTION);
       // Packets of b are lost, those of a arrive: a gives up first.
-      net.mute(2, 1);
+      TestNet.all(
+          b.namespace,
+          "neighbour replace " + A + " lladdr 02:00:00:00:00:99 dev eth0 nud permanent");
       assertThat(a.awaitEvent(BfdEvent.TimedOut.class).silence())
           .isGreaterThanOrEqualTo(Duration.ofSeconds(1));
       assertThat(b.awaitEvent(BfdEvent.PeerSaidDown.class).diagnostic())
@@ -68,7 +71,7 @@ class BfdDriverNetnsTest {
 
   @Test
   void whoStopsSaysThatItIsNoFailure() {
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
       a.apply(to(B, 50, PATIENT));
@@ -90,7 +93,7 @@ class BfdDriverNetnsTest {
   @ValueSource(booleans = {false, true})
   void aLostPacketDoesNotMakeAnEndAFailure(boolean stops) {
     assumeTrue(Files.isExecutable(Path.of("/usr/sbin/nft")), "needs nft");
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
       a.apply(to(B, 50, PATIENT));
@@ -103,7 +106,7 @@ class BfdDriverNetnsTest {
               "add chain inet t in { type filter hook input priority 0; }",
               "add rule inet t in udp dport 3784 @th,72,2 0 limit rate 1/day burst 1 packets"
                   + " counter drop")) {
-        String _ = BfdTestNet.run(List.of("ip", "netns", "exec", a.namespace, "nft", line));
+        String _ = TestNet.run(List.of("ip", "netns", "exec", a.namespace, "nft", line));
       }
       if (stops) {
         Void _ = b.driver.stop().join();
@@ -111,7 +114,7 @@ class BfdDriverNetnsTest {
         b.apply();
       }
       a.await("down", s -> s.state() != BfdState.UP);
-      assertThat(BfdTestNet.run(List.of("ip", "netns", "exec", a.namespace, "nft", "list ruleset")))
+      assertThat(TestNet.run(List.of("ip", "netns", "exec", a.namespace, "nft", "list ruleset")))
           .contains("counter packets 1 ");
       assertThat(a.events).last().isInstanceOf(BfdEvent.PeerAdminDown.class);
     }
@@ -120,7 +123,7 @@ class BfdDriverNetnsTest {
   /** B-19. */
   @Test
   void aSessionSurvivesAReloadUnderAnotherName() {
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
       b.apply(to(A, 50, PATIENT));
@@ -144,11 +147,11 @@ class BfdDriverNetnsTest {
 
   @Test
   void linkLocalNeighboursAreToldApartByTheirInterface() {
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
-      BfdTestNet.ip("-n", a.namespace, "address", "add", "fe80::1/64", "dev", "eth0", "nodad");
-      BfdTestNet.ip("-n", b.namespace, "address", "add", "fe80::2/64", "dev", "eth0", "nodad");
+      TestNet.ip("-n", a.namespace, "address", "add", "fe80::1/64", "dev", "eth0", "nodad");
+      TestNet.ip("-n", b.namespace, "address", "add", "fe80::2/64", "dev", "eth0", "nodad");
       b.apply(between("fe80::2", "fe80::1"));
       a.apply(between("fe80::1", "fe80::2")).await(BfdState.UP);
       b.await(BfdState.UP);
@@ -166,7 +169,7 @@ class BfdDriverNetnsTest {
   /** B-20: what waited in the socket was no silence. */
   @Test
   void aStalledThreadTakesNobodyForDead() {
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
       b.apply(to(A, 50, 8));
@@ -190,14 +193,14 @@ class BfdDriverNetnsTest {
 
   @Test
   void rubbishIsCountedAndDisturbsNothing() throws Exception {
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
       b.apply(to(A, 50, PATIENT));
       a.apply(to(B, 50, PATIENT)).await(BfdState.UP);
       Random random = new Random(7);
       try (Arena arena = Arena.ofConfined();
-          UdpSocket socket = BfdTestNet.in(b.namespace, () -> UdpSocket.open(Family.IPV4))) {
+          UdpSocket socket = TestNet.in(b.namespace, () -> UdpSocket.open(Family.IPV4))) {
         socket.setTtl(255);
         MemorySegment packet = arena.allocate(80);
         var to = new PacketDestination(arena, InetAddress.ofLiteral(A), 3784, null, 0, -1);
@@ -212,7 +215,7 @@ class BfdDriverNetnsTest {
           assertThat(socket.send(packet, bytes.length, to)).isEqualTo(bytes.length);
         }
       }
-      BfdTestNet.await(
+      TestNet.await(
           "counted",
           () ->
               a.driver.snapshot().unmatched().values().stream().mapToLong(n -> n).sum()
@@ -230,7 +233,7 @@ class BfdDriverNetnsTest {
   /** B-11. */
   @Test
   void whatCrossedARouterIsNotHeard() {
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
       b.apply(to(A, 50, PATIENT).with(new Hops(254, 255)));
@@ -242,7 +245,7 @@ class BfdDriverNetnsTest {
 
   @Test
   void anotherPasswordIsToldAsLongAsItsPacketsCome() {
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
       BfdAuthentication ours = BfdAuthentication.of(BfdAuthentication.Kind.SIMPLE, 1, "ours");
@@ -263,16 +266,16 @@ class BfdDriverNetnsTest {
   @Test
   void aPortOfAnotherProgramIsToldAndTakenWhenItIsFree() {
     for (Kind kind : Kind.values()) {
-      try (BfdTestNet net = new BfdTestNet();
+      try (TestNet net = TestNet.dualStack();
           TestSpeaker a = new TestSpeaker(net.host(1));
           TestSpeaker b = new TestSpeaker(net.host(2))) {
         b.apply(to(A, 50, PATIENT));
         try (RealPeer other =
             new RealPeer(kind, a.namespace, Wish.every(50, PATIENT).between(A, "10.77.0.7"))) {
-          BfdTestNet.await(
+          TestNet.await(
               kind + " to take the port",
               () ->
-                  BfdTestNet.run(List.of("ip", "netns", "exec", a.namespace, "ss", "-Huln"))
+                  TestNet.run(List.of("ip", "netns", "exec", a.namespace, "ss", "-Huln"))
                       .contains(":3784"),
               other::log);
           BfdEvent.PortHeld held = a.apply(to(B, 50, PATIENT)).awaitEvent(BfdEvent.PortHeld.class);
@@ -288,7 +291,7 @@ class BfdDriverNetnsTest {
 
   @Test
   void anInterfaceMayComeLaterAndBeMadeAnew() {
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
       b.apply(to(A, 50, PATIENT));
@@ -310,11 +313,11 @@ class BfdDriverNetnsTest {
   /** Two sockets of one port. Where the kernel has no VRF, an interface stands for it. */
   @Test
   void aVrfAndTheRestHearEachTheirOwn() {
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2));
         TestSpeaker c = new TestSpeaker(net.host(3))) {
-      BfdTestNet.ip(
+      TestNet.ip(
           "-n",
           a.namespace,
           "link",
@@ -329,16 +332,16 @@ class BfdDriverNetnsTest {
           c.namespace);
       @Nullable String vrf = null;
       try {
-        BfdTestNet.ip("-n", a.namespace, "link", "add", "blue", "type", "vrf", "table", "10");
-        BfdTestNet.ip("-n", a.namespace, "link", "set", "blue", "up");
-        BfdTestNet.ip("-n", a.namespace, "link", "set", "eth1", "master", "blue");
+        TestNet.ip("-n", a.namespace, "link", "add", "blue", "type", "vrf", "table", "10");
+        TestNet.ip("-n", a.namespace, "link", "set", "blue", "up");
+        TestNet.ip("-n", a.namespace, "link", "set", "eth1", "master", "blue");
       } catch (IllegalStateException e) {
         vrf = "eth1";
       }
-      BfdTestNet.ip("-n", a.namespace, "link", "set", "eth1", "up");
-      BfdTestNet.ip("-n", c.namespace, "link", "set", "eth1", "up");
-      BfdTestNet.ip("-n", a.namespace, "address", "add", "10.79.0.1/24", "dev", "eth1");
-      BfdTestNet.ip("-n", c.namespace, "address", "add", "10.79.0.3/24", "dev", "eth1");
+      TestNet.ip("-n", a.namespace, "link", "set", "eth1", "up");
+      TestNet.ip("-n", c.namespace, "link", "set", "eth1", "up");
+      TestNet.ip("-n", a.namespace, "address", "add", "10.79.0.1/24", "dev", "eth1");
+      TestNet.ip("-n", c.namespace, "address", "add", "10.79.0.3/24", "dev", "eth1");
       Pace pace = Pace.every(Duration.ofMillis(50), PATIENT);
       b.apply(to(A, 50, PATIENT));
       c.apply(BfdSettings.of("a", Ends.to(InetAddress.ofLiteral("10.79.0.1")), pace));
@@ -353,11 +356,11 @@ class BfdDriverNetnsTest {
   @Test
   void echoIsOfferedWhereTheKernelReturnsIt() {
     for (boolean forwards : new boolean[] {true, false}) {
-      try (BfdTestNet net = new BfdTestNet();
+      try (TestNet net = TestNet.dualStack();
           TestSpeaker a = new TestSpeaker(net.host(1));
           RealPeer frr =
               new RealPeer(Kind.FRR, net.host(2), Wish.every(50, PATIENT).with("echo-mode"))) {
-        BfdTestNet.run(
+        TestNet.run(
             List.of(
                 "ip",
                 "netns",

@@ -12,6 +12,7 @@ import dev.sluice.bfd.BfdSettings.Ends;
 import dev.sluice.bfd.BfdSettings.Hops;
 import dev.sluice.bfd.BfdSettings.Pace;
 import dev.sluice.bfd.BfdState;
+import dev.sluice.linux.testing.TestNet;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
@@ -35,7 +36,7 @@ class CallersNetnsTest {
   @Test
   void aNeighbourThatCallsIsAnsweredAndForgottenWhenItIsGone() {
     for (String[] ends : new String[][] {{"10.77.0.1", "10.77.0.2"}, {"fd77::1", "fd77::2"}}) {
-      try (BfdTestNet net = new BfdTestNet();
+      try (TestNet net = TestNet.dualStack();
           TestSpeaker called = new TestSpeaker(net.host(1));
           TestSpeaker caller = new TestSpeaker(net.host(2))) {
         answerAll(called);
@@ -48,7 +49,7 @@ class CallersNetnsTest {
         net.cable(2, false);
         BfdEvent.TimedOut _ = called.awaitEvent(BfdEvent.TimedOut.class);
         BfdEvent.CallerLeft _ = called.awaitEvent(BfdEvent.CallerLeft.class);
-        BfdTestNet.await(
+        TestNet.await(
             "forgotten",
             () -> called.driver.snapshot().sessions().isEmpty(),
             called.driver::snapshot);
@@ -61,7 +62,7 @@ class CallersNetnsTest {
   @Test
   void rolesAreExchangedWithoutAFlap() {
     var patient = new Callers(Set.of("eth0"), Pace.every(Duration.ofMillis(50), 100));
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
       a.driver.apply(new BfdDesired(List.of(), patient)).join();
@@ -81,11 +82,11 @@ class CallersNetnsTest {
 
   @Test
   void unknownPeersAndTooManyAreNotAnswered() {
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker called = new TestSpeaker(net.host(1));
         TestSpeaker far = new TestSpeaker(net.host(2))) {
       answerAll(called);
-      BfdTestNet.ip("-n", far.namespace, "address", "add", "10.99.0.2/32", "dev", "eth0");
+      TestNet.ip("-n", far.namespace, "address", "add", "10.99.0.2/32", "dev", "eth0");
       InetAddress us = InetAddress.ofLiteral("10.77.0.1");
       BfdSettings stranger =
           BfdSettings.of(
@@ -97,7 +98,7 @@ class CallersNetnsTest {
 
       List<String> crowd =
           IntStream.range(0, Callers.MOST + 1).mapToObj(i -> "10.77.0." + (100 + i)).toList();
-      BfdTestNet.all(
+      TestNet.all(
           far.namespace,
           crowd.stream()
               .map(address -> "address add " + address + "/24 dev eth0")
@@ -112,7 +113,7 @@ class CallersNetnsTest {
                       .toList()))
           .join();
       rejected(called, BfdCounter.TOO_MANY_CALLERS);
-      BfdTestNet.await(
+      TestNet.await(
           "the first ones to be Up",
           () ->
               called.driver.snapshot().sessions().stream()
@@ -124,7 +125,7 @@ class CallersNetnsTest {
   }
 
   private static void rejected(TestSpeaker speaker, BfdCounter reason) {
-    BfdTestNet.await(
+    TestNet.await(
         reason + " counted",
         () -> speaker.driver.snapshot().unmatched().getOrDefault(reason, 0L) > 0,
         speaker.driver::snapshot);

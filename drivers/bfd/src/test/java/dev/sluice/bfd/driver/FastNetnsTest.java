@@ -14,6 +14,7 @@ import dev.sluice.bfd.BfdState;
 import dev.sluice.bfd.codec.BfdAuthentication;
 import dev.sluice.bfd.driver.RealPeer.Kind;
 import dev.sluice.bfd.driver.RealPeer.Wish;
+import dev.sluice.linux.testing.TestNet;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -39,14 +40,14 @@ class FastNetnsTest {
   /** A hundred packets each way a second and peer, and a tenth of a second of patience. */
   @Test
   void twentyMillisecondsWithEachPeerAtOnce() {
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker speaker = new TestSpeaker(net.host(1));
         RealPeer frr = peer(Kind.FRR, net, 2);
         RealPeer bird = peer(Kind.BIRD, net, 3);
         RealPeer keepalived = peer(Kind.KEEPALIVED, net, 4)) {
       speaker.apply(to("10.77.0.2", 20, 5), to("10.77.0.3", 20, 5), to("10.77.0.4", 20, 5));
       for (RealPeer peer : List.of(frr, bird, keepalived)) {
-        BfdTestNet.await(
+        TestNet.await(
             peer.kind + " with 100 ms of patience",
             () ->
                 speaker.driver.snapshot().sessions().stream()
@@ -59,21 +60,21 @@ class FastNetnsTest {
     }
   }
 
-  private static RealPeer peer(Kind kind, BfdTestNet net, int n) {
+  private static RealPeer peer(Kind kind, TestNet net, int n) {
     return new RealPeer(kind, net.host(n), Wish.every(20, 5).between("10.77.0." + n, "10.77.0.1"));
   }
 
   @Test
   void warmSessionsLeaveNextToNothingToCollect() {
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
       a.driver.apply(BfdDesired.of(many(a, 1, 2))).join();
       b.driver.apply(BfdDesired.of(many(b, 2, 1))).join();
-      BfdTestNet.await("all to be Up", () -> up(a) == MANY && up(b) == MANY, a.driver::snapshot);
+      TestNet.await("all to be Up", () -> up(a) == MANY && up(b) == MANY, a.driver::snapshot);
       // While the compiler works something is made.
       double[] bytes = {Double.MAX_VALUE};
-      BfdTestNet.await(
+      TestNet.await(
           "a packet to allocate next to nothing",
           () -> {
             bytes[0] = bytesPerPacket(a, b);
@@ -115,7 +116,7 @@ class FastNetnsTest {
 
   /** Sessions between addresses of their own, half of them authenticated. */
   private static List<BfdSettings> many(TestSpeaker speaker, int ours, int theirs) {
-    BfdTestNet.all(
+    TestNet.all(
         speaker.namespace,
         IntStream.range(0, MANY)
             .mapToObj(i -> "address add 10.88." + ours + "." + i + "/16 dev eth0")

@@ -2,6 +2,7 @@ package dev.sluice.bfd.driver;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.sluice.linux.testing.TestNet;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -175,7 +176,7 @@ final class RealPeer implements AutoCloseable {
       case FRR -> {
         Path socket = folder.resolve("zserv" + starts);
         frr("zebra", socket);
-        BfdTestNet.await("zebra to listen", () -> Files.exists(socket), this::log);
+        TestNet.await("zebra to listen", () -> Files.exists(socket), this::log);
         frr("bfdd", socket, "--bfdctl", folder.resolve("bfdd.sock").toString());
       }
       case BIRD -> run(kind.program, "-f", "-c", conf, "-s", folder.resolve("ctl").toString());
@@ -236,7 +237,7 @@ final class RealPeer implements AutoCloseable {
   /** Has it read another configuration; not FRR. */
   void reload(Wish wish) {
     write(wish);
-    BfdTestNet.run(List.of("kill", "-HUP", Long.toString(processes.getLast().pid())));
+    TestNet.run(List.of("kill", "-HUP", Long.toString(processes.getLast().pid())));
   }
 
   /** Gives FRR lines of configuration while it runs. */
@@ -246,7 +247,7 @@ final class RealPeer implements AutoCloseable {
     for (String line : lines) {
       command.addAll(List.of("-c", line));
     }
-    String _ = BfdTestNet.run(command);
+    String _ = TestNet.run(command);
   }
 
   String log() {
@@ -261,7 +262,7 @@ final class RealPeer implements AutoCloseable {
   void kill() {
     for (Process process : processes.reversed()) {
       // keepalived would start its children again.
-      String _ = BfdTestNet.run(List.of("kill", "-STOP", Long.toString(process.pid())));
+      String _ = TestNet.run(List.of("kill", "-STOP", Long.toString(process.pid())));
       process.descendants().forEach(ProcessHandle::destroyForcibly);
       process.destroyForcibly();
       process.onExit().join();

@@ -12,8 +12,10 @@ import dev.sluice.bfd.BfdState;
 import dev.sluice.bfd.codec.BfdAuthentication;
 import dev.sluice.bfd.driver.RealPeer.Kind;
 import dev.sluice.bfd.driver.RealPeer.Wish;
+import dev.sluice.linux.testing.TestNet;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,9 +33,9 @@ class RealPeersTest {
   private static final Duration DETECTION = FIFTY.multipliedBy(PATIENT);
 
   /** Ours at 10.77.0.1, the real one at 10.77.0.2. */
-  private record Pair(BfdTestNet net, TestSpeaker speaker, RealPeer peer) implements AutoCloseable {
+  private record Pair(TestNet net, TestSpeaker speaker, RealPeer peer) implements AutoCloseable {
     static Pair of(Kind kind, Wish wish) {
-      BfdTestNet net = new BfdTestNet();
+      TestNet net = TestNet.dualStack();
       TestSpeaker speaker = null;
       try {
         speaker = new TestSpeaker(net.host(1));
@@ -183,9 +185,9 @@ class RealPeersTest {
   @EnumSource(names = "KEEPALIVED", mode = EnumSource.Mode.EXCLUDE)
   void overARouter(Kind kind) {
     Wish wish = Wish.every(50, PATIENT).between("10.78.0.2", "10.77.0.1").overRouters();
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker speaker = new TestSpeaker(net.host(1))) {
-      String far = net.behindRouter(2);
+      String far = behindRouter(net, speaker.namespace);
       try (RealPeer peer = new RealPeer(kind, far, wish)) {
         BfdSettings settings =
             BfdSettings.of(
@@ -250,5 +252,20 @@ class RealPeersTest {
       mode = EnumSource.Mode.EXCLUDE)
   void withAuthenticationOfTheOtherKinds(BfdAuthentication.Kind kind) {
     withAuthentication(kind);
+  }
+
+  /** Adds the host 10.78.0.2, which reaches {@code near} only by a router. */
+  private static String behindRouter(TestNet net, String near) {
+    String router = net.host(254);
+    String far = net.host(2);
+    TestNet.all(router, "address add 10.78.0.254/24 dev eth0");
+    for (String setting :
+        List.of("ip_forward=1", "conf.all.send_redirects=0", "conf.eth0.send_redirects=0")) {
+      TestNet.run(List.of("ip", "netns", "exec", router, "sysctl", "-qw", "net.ipv4." + setting));
+    }
+    TestNet.ip("-n", far, "address", "flush", "dev", "eth0", "scope", "global");
+    TestNet.all(far, "address add 10.78.0.2/24 dev eth0", "route add default via 10.78.0.254");
+    TestNet.all(near, "route add 10.78.0.0/24 via 10.77.0.254");
+    return far;
   }
 }

@@ -8,6 +8,7 @@ import dev.sluice.bfd.BfdSettings.Ends;
 import dev.sluice.bfd.BfdSettings.Pace;
 import dev.sluice.bfd.BfdSnapshot;
 import dev.sluice.bfd.BfdState;
+import dev.sluice.linux.testing.TestNet;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +23,7 @@ final class TestSpeaker implements AutoCloseable {
 
   TestSpeaker(String namespace) {
     this.namespace = namespace;
-    this.driver = BfdTestNet.in(namespace, () -> BfdDriver.start(events::add));
+    this.driver = TestNet.in(namespace, () -> BfdDriver.start(events::add));
   }
 
   /** To a neighbour on eth0. */
@@ -62,14 +63,14 @@ final class TestSpeaker implements AutoCloseable {
   }
 
   void await(String what, Predicate<BfdSnapshot.Session> condition) {
-    BfdTestNet.await(
+    TestNet.await(
         namespace + ": " + what,
         () -> driver.snapshot().sessions().stream().anyMatch(condition),
         () -> driver.snapshot() + " after " + events);
   }
 
   <T extends BfdEvent> T awaitEvent(Class<T> type) {
-    BfdTestNet.await(
+    TestNet.await(
         namespace + ": " + type.getSimpleName(),
         () -> events.stream().anyMatch(type::isInstance),
         () -> events);

@@ -11,6 +11,7 @@ import dev.sluice.bfd.BfdState;
 import dev.sluice.linux.socket.PacketDestination;
 import dev.sluice.linux.socket.RawIpSocket.Family;
 import dev.sluice.linux.socket.UdpSocket;
+import dev.sluice.linux.testing.TestNet;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
@@ -40,7 +41,7 @@ class UnknownSendersNetnsTest {
   private static void reversePathFilterOff(String namespace) {
     for (String device : List.of("all", "eth1")) {
       String _ =
-          BfdTestNet.run(
+          TestNet.run(
               List.of(
                   "ip",
                   "netns",
@@ -55,19 +56,19 @@ class UnknownSendersNetnsTest {
   /** B-28. */
   @Test
   void aPacketFromAnotherSegmentEndsNothing() {
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
       String forger = net.host(3);
       net.unplug(3);
-      BfdTestNet.cable(a.namespace, forger);
-      BfdTestNet.ip("-n", a.namespace, "address", "add", "10.79.0.1/24", "dev", "eth1");
-      BfdTestNet.ip("-n", forger, "address", "add", B + "/24", "dev", "eth1");
+      TestNet.connect(a.namespace, "eth1", forger, "eth1");
+      TestNet.ip("-n", a.namespace, "address", "add", "10.79.0.1/24", "dev", "eth1");
+      TestNet.ip("-n", forger, "address", "add", B + "/24", "dev", "eth1");
       reversePathFilterOff(a.namespace);
       b.apply(session(A));
       a.apply(session(B)).await(BfdState.UP);
       b.await(BfdState.UP);
-      BfdTestNet.await(
+      TestNet.await(
           "the forged packet to be dropped",
           () -> {
             forge(forger);
@@ -87,7 +88,7 @@ class UnknownSendersNetnsTest {
 
   private static void forge(String namespace, int times) {
     String _ =
-        BfdTestNet.in(
+        TestNet.in(
             namespace,
             () -> {
               try (Arena arena = Arena.ofConfined();
@@ -108,16 +109,16 @@ class UnknownSendersNetnsTest {
   /** B-28: as when a cable is replaced, or an interface becomes a port of a bridge. */
   @Test
   void aNeighbourThatIsReachedByAnotherInterfaceGoesOn() {
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
       b.apply(session(A));
       a.apply(session(B)).await(BfdState.UP);
       b.await(BfdState.UP);
-      net.plugAgain(1);
-      BfdTestNet.all(
+      net.plugSecond(1);
+      TestNet.all(
           a.namespace, "address delete " + A + "/24 dev eth0", "address add " + A + "/24 dev eth1");
-      BfdTestNet.ip("-n", b.namespace, "neighbour", "flush", "dev", "eth0");
+      TestNet.ip("-n", b.namespace, "neighbour", "flush", "dev", "eth0");
       long heard = a.counter(BfdCounter.RECEIVED);
       a.await("goes on", s -> s.count(BfdCounter.RECEIVED) > heard + 20);
       assertThat(a.events).filteredOn(BfdEvent.Down.class::isInstance).isEmpty();
@@ -128,14 +129,14 @@ class UnknownSendersNetnsTest {
   /** B-29. */
   @Test
   void aCrowdOfStrangersIsLeftToTheKernel() throws Exception {
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2));
         TestSpeaker c = new TestSpeaker(net.host(3))) {
       b.apply(session(A));
       a.apply(session(B)).await(BfdState.UP);
       b.await(BfdState.UP);
-      BfdTestNet.await(
+      TestNet.await(
           "the kernel to drop packets",
           () -> {
             forge(c.namespace, 100);
@@ -158,7 +159,7 @@ class UnknownSendersNetnsTest {
 
   /** The packets dropped at port 3784: the last column of the kernel's table. */
   private static long drops(String namespace) {
-    return BfdTestNet.run(List.of("ip", "netns", "exec", namespace, "cat", "/proc/net/udp"))
+    return TestNet.run(List.of("ip", "netns", "exec", namespace, "cat", "/proc/net/udp"))
         .lines()
         .filter(line -> line.contains(":0EC8 "))
         .mapToLong(line -> Long.parseLong(line.strip().split(" +", -1)[12]))
@@ -168,7 +169,7 @@ class UnknownSendersNetnsTest {
   /** RFC 5883 4. */
   @Test
   void aNeighbourHasASessionOfEachKind() {
-    try (BfdTestNet net = new BfdTestNet();
+    try (TestNet net = TestNet.dualStack();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
       b.apply(session(A), far(A));

@@ -2,21 +2,19 @@ package dev.sluice.sync.driver;
 
 import static dev.sluice.sync.driver.Node.until;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.linux.netlink.SourceAddress;
+import dev.sluice.linux.testing.TestNet;
 import dev.sluice.sync.SyncEvent;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.sync.key.KeyChange;
 import dev.sluice.sync.simulation.MemoryStore;
-import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.Set;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,54 +26,40 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class SyncNetnsTest {
   private static final int PORT = 5406;
-  private static final String LEFT = "slcs" + ProcessHandle.current().pid() + "l";
-  private static final String RIGHT = "slcs" + ProcessHandle.current().pid() + "r";
 
   @TempDir Path folder;
+  @AutoClose private TestNet net;
+  private String leftHost;
+  private String rightHost;
   private Path key;
 
   @BeforeEach
   void make() throws Exception {
-    assumeTrue("root".equals(System.getProperty("user.name")), "needs root");
+    net = new TestNet();
     key = folder.resolve("key");
     KeyChange.make(key);
-    ip("netns add " + LEFT);
-    ip("netns add " + RIGHT);
-    ip("-n " + LEFT + " link add eth0 type veth peer name eth0 netns " + RIGHT);
-    plug(LEFT, 1);
-    plug(RIGHT, 2);
+    leftHost = net.namespace("l");
+    rightHost = net.namespace("r");
+    TestNet.connect(leftHost, "eth0", rightHost, "eth0");
+    addAddresses(leftHost, 1);
+    addAddresses(rightHost, 2);
   }
 
-  private static void plug(String namespace, int n) throws Exception {
-    ip("-n " + namespace + " address add 10.77.0." + n + "/24 dev eth0");
-    ip("-n " + namespace + " address add fd77::" + n + "/64 dev eth0 nodad");
-    ip("-n " + namespace + " link set eth0 up");
+  private static void addAddresses(String namespace, int n) {
+    TestNet.all(
+        namespace,
+        "address add 10.77.0." + n + "/24 dev eth0",
+        "address add fd77::" + n + "/64 dev eth0 nodad");
   }
 
-  @AfterEach
-  void remove() throws Exception {
-    run("ip netns delete " + LEFT);
-    run("ip netns delete " + RIGHT);
-  }
-
-  private static void ip(String words) throws Exception {
-    assertThat(run("ip " + words)).as(words).isZero();
-  }
-
-  private static int run(String command) throws IOException, InterruptedException {
-    return new ProcessBuilder(command.split(" ", -1)).inheritIO().start().waitFor();
-  }
-
-  private Node node(String namespace, String peer) throws Exception {
-    return NetworkNamespace.in(
-        NetworkNamespace.named(namespace),
-        () -> new Node(new MemoryStore(1)).with(key, PORT, peer));
+  private Node node(String namespace, String peer) {
+    return TestNet.in(namespace, () -> new Node(new MemoryStore(1)).with(key, PORT, peer));
   }
 
   @Test
   void aCableThatBreaksIsNoticedAndWhatWasMissedComesLater() throws Exception {
-    try (Node left = node(LEFT, "10.77.0.2");
-        Node right = node(RIGHT, "fd77::1")) {
+    try (Node left = node(leftHost, "10.77.0.2");
+        Node right = node(rightHost, "fd77::1")) {
       for (int client = 0; client < 1_000; client++) {
         left.store.packet(client, 1);
         right.store.packet(10_000 + client, 1);
@@ -84,7 +68,7 @@ class SyncNetnsTest {
       until("all there", () -> left.store.size() == 2_000 && right.store.size() == 2_000);
       until("seen", () -> left.peer().giving().stage() == Stage.IN_STEP);
 
-      ip("-n " + LEFT + " link set eth0 down");
+      TestNet.all(leftHost, "link set eth0 down");
       long cut = System.nanoTime();
       until("noticed", () -> !left.inStep() && !right.inStep());
       assertThat(System.nanoTime() - cut).isLessThan(10_000_000_000L);
@@ -95,9 +79,9 @@ class SyncNetnsTest {
         left.store.packet(client, 2);
         right.store.packet(client + 10_000, 2);
       }
-      ip("-n " + LEFT + " link set eth0 up");
+      TestNet.all(leftHost, "link set eth0 up");
       // The kernel takes the IPv6 address away with the link.
-      ip("-n " + LEFT + " address replace fd77::1/64 dev eth0 nodad");
+      TestNet.all(leftHost, "address replace fd77::1/64 dev eth0 nodad");
       until("in step again", () -> left.inStep() && right.inStep());
       assertThat(left.store.all()).isEqualTo(right.store.all());
       until("no snapshot left", () -> !left.heard(SyncEvent.InStep.class).getLast().snapshot());
@@ -109,10 +93,10 @@ class SyncNetnsTest {
   @Test
   void whatIsMissingIsSaidWhereThereAreOnlyVirtualAddresses() throws Exception {
     InetAddress virtual = InetAddress.ofLiteral("10.77.0.100");
-    ip("-n " + LEFT + " address delete 10.77.0.1/24 dev eth0");
+    TestNet.all(leftHost, "address delete 10.77.0.1/24 dev eth0");
     Object _ =
-        NetworkNamespace.in(
-            NetworkNamespace.named(LEFT),
+        TestNet.in(
+            leftHost,
             () -> {
               try (var netlink = RouteNetlink.open()) {
                 int device = netlink.link("eth0").orElseThrow().index();
@@ -120,7 +104,7 @@ class SyncNetnsTest {
               }
             });
     SourceAddress.avoid(Set.of(virtual));
-    try (Node left = node(LEFT, "10.77.0.2")) {
+    try (Node left = node(leftHost, "10.77.0.2")) {
       until("an attempt", () -> left.peer().tried());
       assertThat(left.peer().taking().reason())
           .contains("only virtual addresses", "10.77.0.100/24");

@@ -13,6 +13,7 @@ import dev.sluice.config.model.vrrp.Notification;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.linux.socket.PacketSocket;
 import dev.sluice.linux.socket.RawIpSocket;
+import dev.sluice.linux.testing.TestNet;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpSnapshot;

@@ -1,5 +1,6 @@
 package dev.sluice.vrrp.driver;
 
+import dev.sluice.linux.testing.TestNet;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.linux.socket.PacketSocket;
+import dev.sluice.linux.testing.TestNet;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpState;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.linux.socket.RawIpSocket;
+import dev.sluice.linux.testing.TestNet;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.driver.TestRouter.Conf;

@@ -2,6 +2,7 @@ package dev.sluice.vrrp.driver;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.sluice.linux.testing.TestNet;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -3,6 +3,7 @@ package dev.sluice.vrrp.driver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.vrrp.GarpSettings;
+import dev.sluice.linux.testing.TestNet;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpState;

@@ -3,6 +3,7 @@ package dev.sluice.vrrp.driver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.linux.testing.TestNet;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -2,6 +2,7 @@ package dev.sluice.vrrp.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.linux.testing.TestNet;
 import dev.sluice.vrrp.VrrpState;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -18,6 +18,7 @@ import dev.sluice.config.model.vrrp.Notification;
 import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
+import dev.sluice.linux.testing.TestNet;
 import dev.sluice.vrrp.PlaneNeed;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpDesired;

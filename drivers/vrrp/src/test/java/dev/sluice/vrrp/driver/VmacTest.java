@@ -11,6 +11,7 @@ import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.linux.nftables.NftTable;
 import dev.sluice.linux.nftables.Nftables;
 import dev.sluice.linux.socket.PacketSocket;
+import dev.sluice.linux.testing.TestNet;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpDesired;
 import dev.sluice.vrrp.VrrpEvent;
