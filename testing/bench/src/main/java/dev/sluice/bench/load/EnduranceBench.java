@@ -1,7 +1,7 @@
 package dev.sluice.bench.load;
 
 import static dev.sluice.bench.rig.DaemonPair.LOAD_VIP;
-import static dev.sluice.bench.rig.DaemonPair.VIP;
+import static dev.sluice.scenarios.DirectorPair.VIP;
 
 import dev.sluice.bench.rig.DaemonPair;
 import dev.sluice.bench.rig.Footprint;
@@ -12,7 +12,7 @@ import dev.sluice.bench.rig.SyntheticClients.Load;
 import dev.sluice.bench.rig.Table;
 import dev.sluice.bench.rig.Usage;
 import dev.sluice.bench.sync.EchoServer;
-import dev.sluice.bench.sync.HeldConnections;
+import dev.sluice.bench.sync.IdleConnections;
 import dev.sluice.lab.Command;
 import dev.sluice.lab.Director;
 import dev.sluice.lab.Json;
@@ -44,13 +44,13 @@ public final class EnduranceBench {
 
   private final Run run;
   private final DaemonPair pair;
-  private final HeldConnections held;
+  private final IdleConnections held;
   private final Verdict verdict = new Verdict();
   private final Map<Director, List<Footprint>> samples = new LinkedHashMap<>();
   private final Map<Director, Integer> pausesAtStart = new HashMap<>();
   private final Switchovers switchovers;
 
-  private EnduranceBench(Run run, DaemonPair pair, HeldConnections held) {
+  private EnduranceBench(Run run, DaemonPair pair, IdleConnections held) {
     this.run = run;
     this.pair = pair;
     this.held = held;
@@ -61,7 +61,7 @@ public final class EnduranceBench {
   public static void run(Run run) {
     Verdict verdict;
     try (var pair = new DaemonPair(run, "-XX:MaxRAM=" + Verdict.LIMIT_MB + "m");
-        var held = new HeldConnections()) {
+        var held = new IdleConnections()) {
       verdict = new EnduranceBench(run, pair, held).measure();
       if (!verdict.isPassed()) {
         run.text("%s", pair.lab.logs(40));
@@ -179,7 +179,7 @@ public final class EnduranceBench {
       for (int step = 1; step <= steps; step++) {
         switchovers.atStep(step);
         pair.server.ip(
-            "addr", step % 2 == 0 ? "add" : "del", DaemonPair.SECOND_SERVER + "/16", "dev", "eth0");
+            "addr", step % 2 == 0 ? "add" : "del", DaemonPair.SECOND_SERVER + "/24", "dev", "eth0");
         pair.configure(INSTANCE, services(1 + step % 3));
         pair.both().forEach(Director::reload);
         if (!held.allAnswer()) {

@@ -3,7 +3,7 @@ package dev.sluice.bench.rig;
 import dev.sluice.lab.Director;
 import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
-import dev.sluice.lab.Segment;
+import dev.sluice.scenarios.DirectorPair;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -15,24 +15,14 @@ import java.util.stream.Stream;
  * Two daemons of a checkout, with their shipped JVM options, VRRP and {@code connection_sync}; a
  * real server and a client. It uses only what every release has, so it measures older builds too.
  */
-public final class DaemonPair implements AutoCloseable {
-  /** For real clients: the server answers for it. */
-  public static final String VIP = "10.99.1.1";
-
+public final class DaemonPair extends DirectorPair implements AutoCloseable {
   /** For {@link SyntheticClients}: the server drops their packets, which costs it nothing. */
-  public static final String LOAD_VIP = "10.99.1.2";
+  public static final String LOAD_VIP = SECOND_VIP;
 
-  public static final String SERVER = "10.99.0.21";
-  public static final String SECOND_SERVER = "10.99.0.22";
   private static final int API_PORT = 9180;
 
-  public final Lab lab = Lab.open();
-  public final Segment segment = lab.segment("lan");
-  public final Host client = segment.join(lab.host("client"), "10.99.0.99/16");
-  public final Host server = segment.join(lab.host("server"), SERVER + "/16");
-  public final Director a;
-  public final Director b;
-  private final Path key = lab.folder("key").resolve("sync.key");
+  /** It has the addresses of both servers. */
+  public final Host server = server("server", FIRST_SERVER).address("eth0", SECOND_SERVER + "/24");
 
   /**
    * A pair that is not started yet.
@@ -40,10 +30,8 @@ public final class DaemonPair implements AutoCloseable {
    * @param javaOptions added to the shipped ones
    */
   public DaemonPair(Run run, String... javaOptions) {
+    super(Lab.open(), new Director.Program.Sluice(run.launcher()));
     lab.shareMachine();
-    server.hideVip(VIP).address("eth0", SECOND_SERVER + "/16");
-    a = Director.sluice(segment.join(lab.host("a"), "10.99.0.1/16"), run.launcher(), "");
-    b = Director.sluice(segment.join(lab.host("b"), "10.99.0.2/16"), run.launcher(), "");
     a.host().exec(run.launcher().toString(), "sync-key", key.toString());
     for (Director director : both()) {
       director.environment(
@@ -56,7 +44,9 @@ public final class DaemonPair implements AutoCloseable {
     }
   }
 
-  /** A virtual server with direct routing to {@link #SERVER}, and these lines in its block. */
+  /**
+   * A virtual server with direct routing to {@link #FIRST_SERVER}, and these lines in its block.
+   */
   public static String service(String vip, int port, String protocol, String... lines) {
     return """
     virtual_server %s %d {
@@ -68,34 +58,25 @@ public final class DaemonPair implements AutoCloseable {
       }
     }
     """
-        .formatted(vip, port, protocol, String.join("\n", lines), SERVER, port);
-  }
-
-  /** The preferred director {@link #a}, then {@link #b}. */
-  public List<Director> both() {
-    return List.of(a, b);
+        .formatted(vip, port, protocol, String.join("\n", lines), FIRST_SERVER, port);
   }
 
   /** Writes both files, with these lines in the VRRP instance and these blocks after it. */
   public void configure(String instanceLines, String blocks) {
-    a.configure(head(150, 1, 2, instanceLines) + blocks);
-    b.configure(head(100, 2, 1, instanceLines) + blocks);
+    configure(priority -> head(priority, instanceLines) + blocks);
   }
 
-  private String head(int priority, int self, int peer, String instanceLines) {
+  private String head(int priority, String instanceLines) {
     return """
     vrrp_instance web {
       interface eth0
       virtual_router_id 51
       priority %d
-      unicast_src_ip 10.99.0.%d
-      unicast_peer {
-        10.99.0.%d
-      }
+      %s
       %s
       virtual_ipaddress {
-        %s/16
-        %s/16
+        %s/24
+        %s/24
       }
     }
     connection_sync {
@@ -105,7 +86,7 @@ public final class DaemonPair implements AutoCloseable {
       listen 127.0.0.1:%d
     }
     """
-        .formatted(priority, self, peer, instanceLines, VIP, LOAD_VIP, key, API_PORT);
+        .formatted(priority, unicast(priority), instanceLines, VIP, LOAD_VIP, key, API_PORT);
   }
 
   /** Writes the README's file on both, with this network's addresses. */
@@ -114,13 +95,13 @@ public final class DaemonPair implements AutoCloseable {
         """
         cluster {
           key %1$s
-          director lb1 10.99.0.1
-          director lb2 10.99.0.2
+          director lb1 %5$s
+          director lb2 %6$s
         }
         vrrp_instance web {
           virtual_router_id 51
           virtual_ipaddress {
-            %2$s/16
+            %2$s/24
           }
         }
         virtual_server %2$s 80 {
@@ -129,16 +110,15 @@ public final class DaemonPair implements AutoCloseable {
           real_server %4$s 80 { }
         }
         """
-            .formatted(key, VIP, SERVER, SECOND_SERVER);
-    both().forEach(director -> director.configure(text));
+            .formatted(key, VIP, FIRST_SERVER, SECOND_SERVER, A, B);
+    configure(_ -> text);
   }
 
   /** Configures and starts both, and waits until a is the master and they are in sync. */
   public void start(String instanceLines, String blocks) {
     configure(instanceLines, blocks);
     both().forEach(Director::start);
-    lab.await("a to be the only master", () -> a.holds(VIP) && !b.holds(VIP));
-    both().forEach(Director::awaitInStep);
+    awaitInSync();
   }
 
   /** The answer of the HTTP API for a path. */

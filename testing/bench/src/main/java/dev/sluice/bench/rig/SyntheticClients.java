@@ -73,7 +73,7 @@ public final class SyntheticClients implements AutoCloseable {
     this.target = SwitchPort.of(pair.a);
     this.ports = Map.of(pair.a, target, pair.b, SwitchPort.of(pair.b));
     try {
-      this.socket = NetworkNamespace.in(pair.segment.namespaceFile(), PacketSocket::open);
+      this.socket = NetworkNamespace.in(pair.lan.namespaceFile(), PacketSocket::open);
     } catch (Exception e) {
       throw new IllegalStateException("cannot open a packet socket on the lab's switch", e);
     }

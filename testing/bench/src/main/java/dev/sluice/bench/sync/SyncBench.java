@@ -1,13 +1,16 @@
 package dev.sluice.bench.sync;
 
-import dev.sluice.bench.rig.Lan;
+import static dev.sluice.scenarios.DirectorPair.FIRST_SERVER;
+import static dev.sluice.scenarios.DirectorPair.SECOND_SERVER;
+import static dev.sluice.scenarios.DirectorPair.VIP;
+
 import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.rig.Spread;
 import dev.sluice.bench.rig.Table;
 import dev.sluice.lab.ConfigBlocks;
 import dev.sluice.lab.Director;
-import dev.sluice.lab.Host;
-import dev.sluice.lab.LabProcess;
+import dev.sluice.lab.Lab;
+import dev.sluice.scenarios.DirectorPair;
 import dev.sluice.sync.key.KeyChange;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -17,7 +20,6 @@ import java.util.List;
 
 /** How many of 10,000 shared connections a power cut costs. Root. */
 public final class SyncBench {
-  private static final String VIP = "10.99.0.100";
   private static final int HELD = 10_000;
 
   /** The age of a connection that counts. */
@@ -44,35 +46,26 @@ public final class SyncBench {
   }
 
   private static int lostByPowerCut(Path launcher) throws Exception {
-    try (Lan lan = new Lan();
-        var held = new HeldConnections()) {
-      Host client = lan.host("client", 9);
-      for (int i = 1; i <= 2; i++) {
-        Host web = lan.host("web0" + i, 10 + i).hideVip(VIP);
-        LabProcess _ = EchoServer.start(web, 80);
-      }
-      Path key = lan.lab.folder("key").resolve("sync.key");
-      KeyChange.make(key);
-      Director a =
-          Director.sluice(lan.host("a", 1), launcher, configuration(lan, 150, key)).start();
-      Director b =
-          Director.sluice(lan.host("b", 2), launcher, configuration(lan, 100, key)).start();
-      a.awaitMaster("web", VIP);
-      for (Director each : List.of(a, b)) {
-        each.awaitReal(lan.address(12), "up");
-        each.awaitInStep();
-      }
-      held.open(client, new InetSocketAddress(VIP, 80), HELD);
+    try (Lab lab = Lab.open();
+        var held = new IdleConnections()) {
+      var pair = new DirectorPair(lab, new Director.Program.Sluice(launcher));
+      EchoServer.start(pair.server("web01", FIRST_SERVER), 80);
+      EchoServer.start(pair.server("web02", SECOND_SERVER), 80);
+      KeyChange.make(pair.key);
+      pair.configure(priority -> configuration(priority, pair.key));
+      pair.both().forEach(Director::start);
+      pair.awaitInSync(FIRST_SERVER, SECOND_SERVER);
+      held.open(pair.client, new InetSocketAddress(VIP, 80), HELD);
       Run.pass(OLD_ENOUGH);
-      lan.segment.isolate(a.host());
-      b.awaitMaster("web", VIP);
+      pair.lan.isolate(pair.a.host());
+      pair.b.awaitMaster("web", VIP);
       return held.lost();
     }
   }
 
-  private static String configuration(Lan lan, int priority, Path key) {
-    return ConfigBlocks.connectionSync(key, lan.address(1), lan.address(2))
-        + ConfigBlocks.instance(priority, "0.2", VIP + "/16")
-        + ConfigBlocks.service(VIP, "DR", "TCP_CHECK {\n}", lan.address(11), lan.address(12));
+  private static String configuration(int priority, Path key) {
+    return ConfigBlocks.connectionSync(key, DirectorPair.A, DirectorPair.B)
+        + ConfigBlocks.instance(priority, "0.2", VIP + "/24")
+        + ConfigBlocks.service(VIP, "DR", "TCP_CHECK {\n}", FIRST_SERVER, SECOND_SERVER);
   }
 }

@@ -1,10 +1,15 @@
 package dev.sluice.bench.vrrp;
 
+import static dev.sluice.scenarios.DirectorPair.VIP;
+
 import dev.sluice.bench.rig.Figures;
-import dev.sluice.bench.rig.RouterPair;
 import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.rig.Table;
+import dev.sluice.lab.ConfigBlocks;
 import dev.sluice.lab.Director;
+import dev.sluice.lab.Lab;
+import dev.sluice.scenarios.Capture;
+import dev.sluice.scenarios.DirectorPair;
 import dev.sluice.scenarios.IcmpProbe;
 import java.net.Inet4Address;
 import java.util.List;
@@ -59,30 +64,46 @@ public final class OutageBench {
 
   private void measure(String name, Director.Program program, String interval, List<End> ends) {
     boolean unicast = ends.contains(End.PAIR);
-    try (var pair = new RouterPair(new RouterPair.Setup(program, interval, 1, unicast, ""))) {
-      pair.a.start();
-      pair.b.start();
+    try (Lab lab = Lab.open()) {
+      var pair = new DirectorPair(lab, program);
+      Capture wire = Capture.on(lab, pair.lan);
+      pair.configure(priority ->
+          ConfigBlocks.instance(
+              priority, interval, VIP + "/24", unicast ? DirectorPair.unicast(priority) : ""));
+      pair.both().forEach(Director::start);
       for (End end : ends) {
         if (end != ends.getFirst()) {
-          pair.powerOn();
+          pair.lan.readmit(pair.a.host());
           pair.a.start();
         }
-        pair.settle(5);
+        settle(pair, wire);
         outages.add(name + end, outage(pair, end));
       }
     }
   }
 
-  private static double outage(RouterPair pair, End end) {
-    var probe = new IcmpProbe(pair.client.namespaceFile(), Inet4Address.ofLiteral(pair.vip()));
+  /** Waits until a is the only master, and b has received five of its adverts. */
+  private static void settle(DirectorPair pair, Capture wire) {
+    pair.awaitOnlyMaster();
+    // On a busy machine it may not even have started.
+    pair.lab.await("b waits", () -> pair.b.process().log().contains("BACKUP"));
+    long now = System.nanoTime();
+    pair.lab.await("five adverts of a", () -> wire.adverts(now, DirectorPair.A).size() >= 5);
+  }
+
+  private static double outage(DirectorPair pair, End end) {
+    var probe = new IcmpProbe(pair.client.namespaceFile(), Inet4Address.ofLiteral(VIP));
     try (probe) {
       pair.lab.await("the probe is answered", () -> probe.answersNow() && probe.sent() > 500);
       switch (end) {
-        case POWER_CUT -> pair.powerCut();
+        case POWER_CUT -> {
+          pair.lan.isolate(pair.a.host());
+          pair.a.process().kill();
+        }
         case SIGKILL -> pair.a.process().kill();
         case SIGTERM, PAIR -> pair.a.process().signal("TERM");
       }
-      pair.lab.await("b holds the VIP", pair::allOnB);
+      pair.lab.await("b holds the VIP", () -> pair.b.holds(VIP));
       pair.lab.await("the VIP answers again", probe::answersNow);
       int seen = probe.sent();
       pair.lab.await("the network is calm", () -> probe.sent() > seen + 300);

@@ -9,14 +9,14 @@ import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Many connections from a host to an {@link EchoServer}. */
-public final class HeldConnections implements AutoCloseable {
+/** Thousands of connections to an {@link EchoServer}, which send only when they are tested. */
+public final class IdleConnections implements AutoCloseable {
   private static final int PATIENCE_MILLIS = 10_000;
 
   private final List<SocketChannel> connections = new ArrayList<>();
 
   /** Holds none yet. */
-  public HeldConnections() {}
+  public IdleConnections() {}
 
   /** Opens so many, each with a word to and fro. */
   public void open(Host from, InetSocketAddress to, int count) throws Exception {
@@ -48,8 +48,8 @@ public final class HeldConnections implements AutoCloseable {
 
   /** Whether none is lost; it does not wait for more than one that is. */
   public boolean allAnswer() {
-    return connections.stream().allMatch(HeldConnections::send)
-        && connections.stream().allMatch(HeldConnections::receive);
+    return connections.stream().allMatch(IdleConnections::send)
+        && connections.stream().allMatch(IdleConnections::receive);
   }
 
   private static boolean answers(SocketChannel channel) {
