@@ -125,7 +125,18 @@ public interface ConfigEnvironment {
 
   /** A director of a cluster, whose interfaces, users and files are assumed to exist. */
   static ConfigEnvironment ofDirector(String name) {
-    return new DirectorEnvironment(ofThisMachine(), name);
+    return new StandInEnvironment(ofThisMachine(), name, "root", true);
+  }
+
+  /** This machine's users and files, with every interface that a configuration names. */
+  static ConfigEnvironment withEveryInterface(String configId) {
+    ConfigEnvironment here = ofThisMachine(configId);
+    return new StandInEnvironment(here, configId, here.currentUser(), false);
+  }
+
+  /** A machine with every interface, and no files, names or variables. */
+  static ConfigEnvironment simulated() {
+    return new StandInEnvironment(new EmptyEnvironment(), "simulated", "root", false);
   }
 
   /** This machine, with its short host name as configuration id. */

@@ -202,7 +202,7 @@ public final class Simulation {
 
   private static LoadResult load(Path file, String name) {
     requireFile(file);
-    LoadResult result = ConfigLoader.load(file, TargetMachine.of(name));
+    LoadResult result = ConfigLoader.load(file, ConfigEnvironment.withEveryInterface(name));
     if (result.configuration().cluster() != null) {
       return loadDirector(file, name);
     }

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.testing.ProblemLifecycle;
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.director.testing.EveryInterface;
 import dev.sluice.sync.ipvs.SyncSettings;
 import dev.sluice.vrrp.VrrpEvent;
 import java.net.InetAddress;
@@ -32,7 +32,8 @@ class SyncPeersTest {
         }
         """
             .formatted(name, device, lines);
-    return ConfigLoader.parse("test.conf", text, new EveryInterface()).configuration();
+    return ConfigLoader.parse("test.conf", text, ConfigEnvironment.withEveryInterface("test"))
+        .configuration();
   }
 
   private static SyncSettings by(String device, String group) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.check.CheckTarget;
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.director.Director;
@@ -16,7 +17,6 @@ import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Environment;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Options;
-import dev.sluice.director.testing.EveryInterface;
 import dev.sluice.director.testing.TestDirector;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -79,7 +79,9 @@ class DirectorLoopTest {
   }
 
   private static Input configured(String text) {
-    Configuration read = ConfigLoader.parse("test", text, new EveryInterface()).configuration();
+    Configuration read =
+        ConfigLoader.parse("test", text, ConfigEnvironment.withEveryInterface("test"))
+            .configuration();
     return new Input.Configured(
         read, ServicePlan.of(read, true, true), Map.of(), Environment.booted("lb1"));
   }

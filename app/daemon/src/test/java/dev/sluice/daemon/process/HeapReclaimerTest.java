@@ -2,9 +2,9 @@ package dev.sluice.daemon.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.director.testing.EveryInterface;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,7 +25,7 @@ class HeapReclaimerTest {
                 + "  virtual_ipaddress {\n    192.0.2.10\n  }\n  "
                 + lines
                 + "\n}\n",
-            new EveryInterface())
+            ConfigEnvironment.withEveryInterface("test"))
         .configuration();
   }
 

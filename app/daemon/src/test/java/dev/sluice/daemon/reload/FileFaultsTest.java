@@ -3,9 +3,9 @@ package dev.sluice.daemon.reload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.Problem;
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.director.testing.EveryInterface;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +21,9 @@ class FileFaultsTest {
   @TempDir Path folder;
 
   private static List<String> of(String text) {
-    return FileFaults.of(ConfigLoader.parse("x.conf", text, new EveryInterface()), "x.conf")
+    return FileFaults.of(
+            ConfigLoader.parse("x.conf", text, ConfigEnvironment.withEveryInterface("test")),
+            "x.conf")
         .stream()
         .map(Problem::sentence)
         .toList();
@@ -70,7 +72,7 @@ class FileFaultsTest {
         ConfigLoader.parse(
                 "x.conf",
                 "connection_sync {\n key " + key + "\n peer 10.0.0.9\n}\n",
-                new EveryInterface())
+                ConfigEnvironment.withEveryInterface("test"))
             .configuration();
     KeyFiles before = KeyFiles.of(c);
     assertThat(KeyFiles.of(c).changesSince(before)).isEmpty();

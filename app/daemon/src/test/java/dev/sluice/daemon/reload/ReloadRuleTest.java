@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
-import dev.sluice.director.testing.EveryInterface;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,7 +64,7 @@ class ReloadRuleTest {
 
   private LoadResult read(String text) throws IOException {
     Path file = Files.writeString(folder.resolve("test.conf"), text);
-    return ConfigLoader.load(file, new EveryInterface());
+    return ConfigLoader.load(file, ConfigEnvironment.withEveryInterface("test"));
   }
 
   private @Nullable String loss(String running, String next) throws IOException {

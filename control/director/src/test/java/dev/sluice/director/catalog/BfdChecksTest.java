@@ -2,9 +2,9 @@ package dev.sluice.director.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.testing.EveryInterface;
 import dev.sluice.linux.Diagnosis;
 import org.junit.jupiter.api.Test;
 
@@ -27,7 +27,7 @@ class BfdChecksTest {
                 }
               }
               """,
-              new EveryInterface())
+              ConfigEnvironment.withEveryInterface("test"))
           .configuration()
           .virtualServers()
           .getFirst();

@@ -5,6 +5,7 @@ import static dev.sluice.director.testing.Blocks.ip;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.override.ServiceChange;
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.model.forwarding.Protocol;
@@ -15,7 +16,6 @@ import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Input.Kubernetes.Origin;
 import dev.sluice.director.testing.Blocks;
-import dev.sluice.director.testing.EveryInterface;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.sync.DirectorSummary;
@@ -49,7 +49,9 @@ class ClusterServicesTest {
   private static Input.Kubernetes services(Origin origin, String lines) {
     String text = Blocks.service(ALLOCATED, lines, Blocks.ONE);
     return new Input.Kubernetes(
-        ConfigLoader.parse("x", text, new EveryInterface()).configuration().virtualServers(),
+        ConfigLoader.parse("x", text, ConfigEnvironment.withEveryInterface("test"))
+            .configuration()
+            .virtualServers(),
         origin);
   }
 
@@ -194,7 +196,7 @@ class ClusterServicesTest {
     var director = TestDirector.of(Blocks.instance(100) + cluster("web"));
     String text = Blocks.service(ALLOCATED, "", Blocks.ONE, Blocks.TWO);
     VirtualServer service =
-        ConfigLoader.parse("x", text, new EveryInterface())
+        ConfigLoader.parse("x", text, ConfigEnvironment.withEveryInterface("test"))
             .configuration()
             .virtualServers()
             .getFirst();

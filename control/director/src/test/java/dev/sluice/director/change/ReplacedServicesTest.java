@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Input.Kubernetes.Origin;
 import dev.sluice.director.port.Options;
 import dev.sluice.director.testing.Blocks;
-import dev.sluice.director.testing.EveryInterface;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.discovery.kubernetes.ServiceIdentity;
 import java.util.List;
@@ -30,7 +30,9 @@ class ReplacedServicesTest {
   private static Input.Kubernetes service(String uid, int createdSecond, Origin origin) {
     String text = Blocks.named(Blocks.service(ADDRESS, "", Blocks.ONE, Blocks.TWO));
     return new Input.Kubernetes(
-        ConfigLoader.parse("x", text, new EveryInterface()).configuration().virtualServers(),
+        ConfigLoader.parse("x", text, ConfigEnvironment.withEveryInterface("test"))
+            .configuration()
+            .virtualServers(),
         origin,
         Map.of(),
         Set.of(),

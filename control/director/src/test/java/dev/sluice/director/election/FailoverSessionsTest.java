@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.bfd.BfdDesired;
 import dev.sluice.bfd.BfdSettings;
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.director.election.FailoverSessions.Router;
-import dev.sluice.director.testing.EveryInterface;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
@@ -33,7 +33,8 @@ class FailoverSessionsTest {
   }
 
   private static Configuration configuration(String... blocks) {
-    return ConfigLoader.parse("test.conf", String.join("", blocks), new EveryInterface())
+    return ConfigLoader.parse(
+            "test.conf", String.join("", blocks), ConfigEnvironment.withEveryInterface("test"))
         .configuration();
   }
 

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.testing.ProblemLifecycle;
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.testing.Blocks;
-import dev.sluice.director.testing.EveryInterface;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
 import dev.sluice.sync.SyncSnapshot;
@@ -156,7 +156,9 @@ class QuorumTrackingTest {
   }
 
   private static List<String> codes(String text) {
-    return ConfigLoader.parse("test.conf", text, new EveryInterface()).diagnostics().stream()
+    return ConfigLoader.parse("test.conf", text, ConfigEnvironment.withEveryInterface("test"))
+        .diagnostics()
+        .stream()
         .map(Diagnostic::code)
         .toList();
   }

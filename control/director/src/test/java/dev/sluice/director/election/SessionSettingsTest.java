@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.bfd.BfdSettings;
 import dev.sluice.bfd.codec.BfdAuthentication;
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
-import dev.sluice.director.testing.EveryInterface;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -16,7 +16,7 @@ class SessionSettingsTest {
   private static BfdSettings of(String lines) {
     String text = "bfd_instance peer {\n" + lines + "\n}\n";
     return SessionSettings.of(
-        ConfigLoader.parse("test.conf", text, new EveryInterface())
+        ConfigLoader.parse("test.conf", text, ConfigEnvironment.withEveryInterface("test"))
             .configuration()
             .trackers()
             .bfdInstances()

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
-import dev.sluice.director.testing.EveryInterface;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Instant;
@@ -29,7 +29,7 @@ class ServerAddressesTest {
             new ServiceChange(Operation.ADD, "192.0.2.10", real, null, null, null, null)),
         Map.of(),
         text ->
-            ConfigLoader.parse("added", text, new EveryInterface())
+            ConfigLoader.parse("added", text, ConfigEnvironment.withEveryInterface("test"))
                 .configuration()
                 .virtualServers()
                 .getFirst(),

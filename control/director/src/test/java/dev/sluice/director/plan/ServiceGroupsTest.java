@@ -2,10 +2,10 @@ package dev.sluice.director.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.testing.EveryInterface;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.LostServer;
 import dev.sluice.lvs.pool.PoolInput;
@@ -23,7 +23,7 @@ class ServiceGroupsTest {
 
   private Configuration configuration(String text) throws IOException {
     Path file = Files.writeString(folder.resolve("a.conf"), text);
-    return ConfigLoader.load(file, new EveryInterface()).configuration();
+    return ConfigLoader.load(file, ConfigEnvironment.withEveryInterface("test")).configuration();
   }
 
   private List<ServiceTable.Service> services(String kind, String rest) throws IOException {

@@ -7,7 +7,6 @@ import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.testing.EveryInterface;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.vrrp.PlaneNeed;
 import java.net.InetAddress;
@@ -86,7 +85,7 @@ class ServicePlanTest {
                   }
               }
               """,
-              new EveryInterface())
+              ConfigEnvironment.withEveryInterface("test"))
           .configuration();
 
   @Test
@@ -126,7 +125,8 @@ class ServicePlanTest {
         "virtual_server_group G {\n 2001:db8::1 80\n}\nvirtual_server "
             + service
             + "\n lb_kind TUN\n protocol TCP\n}\n";
-    Configuration of = ConfigLoader.parse("x", text, new EveryInterface()).configuration();
+    Configuration of =
+        ConfigLoader.parse("x", text, ConfigEnvironment.withEveryInterface("test")).configuration();
     assertThat(ServicePlan.of(of, true, true).plane().ipv6()).isTrue();
   }
 

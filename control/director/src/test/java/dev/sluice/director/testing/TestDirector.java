@@ -9,6 +9,7 @@ import dev.sluice.check.CheckOutcome;
 import dev.sluice.check.CheckPhase;
 import dev.sluice.check.CheckResult;
 import dev.sluice.check.CheckTarget;
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
@@ -105,7 +106,8 @@ public final class TestDirector {
   /** A start or a reload. */
   public TestDirector configure(String text) {
     Configuration read =
-        ConfigLoader.parse("test.conf", text, new EveryInterface()).configuration();
+        ConfigLoader.parse("test.conf", text, ConfigEnvironment.withEveryInterface("test"))
+            .configuration();
     give(new Input.Configured(read, ServicePlan.of(read, true, true), Map.of(), environment));
     return this;
   }

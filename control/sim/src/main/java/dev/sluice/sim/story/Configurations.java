@@ -1,5 +1,6 @@
 package dev.sluice.sim.story;
 
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.service.VirtualServer;
@@ -102,13 +103,14 @@ public final class Configurations {
                     "protocol TCP",
                     block("real_server 10.1.0.31 80")))
             .collect(Collectors.joining());
-    return ConfigLoader.parse("cluster.conf", text, new BareEnvironment())
+    return ConfigLoader.parse("cluster.conf", text, ConfigEnvironment.simulated())
         .configuration()
         .virtualServers();
   }
 
   private static Setup parse(File file) {
-    LoadResult loaded = ConfigLoader.parse("simulated.conf", text(file), new BareEnvironment());
+    LoadResult loaded =
+        ConfigLoader.parse("simulated.conf", text(file), ConfigEnvironment.simulated());
     if (!loaded.losses().isEmpty()) {
       throw new IllegalStateException(file + ": " + loaded.losses());
     }

@@ -6,6 +6,7 @@ import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.override.PeerResult;
 import dev.sluice.api.override.ServiceChange;
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
 import dev.sluice.director.port.Order;
@@ -18,7 +19,6 @@ import dev.sluice.sim.cluster.Setup;
 import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sim.plane.Segment;
 import dev.sluice.sim.plane.Verdict;
-import dev.sluice.sim.story.BareEnvironment;
 import dev.sluice.sim.story.Bgp;
 import dev.sluice.sim.story.Configurations;
 import dev.sluice.sim.story.Fault;
@@ -122,7 +122,7 @@ final class ScriptedPair {
   }
 
   static Setup setup(String file) {
-    LoadResult loaded = ConfigLoader.parse("test.conf", file, new BareEnvironment());
+    LoadResult loaded = ConfigLoader.parse("test.conf", file, ConfigEnvironment.simulated());
     assertThat(loaded.losses()).isEmpty();
     return Setup.of(loaded.configuration());
   }

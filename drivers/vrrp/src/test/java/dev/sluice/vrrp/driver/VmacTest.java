@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
-import dev.sluice.config.FileFacts;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.linux.nftables.NftTable;
@@ -19,13 +18,10 @@ import dev.sluice.vrrp.VrrpState;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.net.InetAddress;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Optional;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,62 +36,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class VmacTest {
   private static final String MAC = "00005e000133";
 
-  /** Every interface exists: the namespaces' are not this process's. */
-  private static final class Anywhere implements ConfigEnvironment {
-    @Override
-    public boolean interfaceExists(String name) {
-      return true;
-    }
-
-    @Override
-    public boolean userExists(String user) {
-      return true;
-    }
-
-    @Override
-    public boolean groupExists(String group) {
-      return true;
-    }
-
-    @Override
-    public String currentUser() {
-      return "root";
-    }
-
-    @Override
-    public Optional<String> environmentVariable(String name) {
-      return Optional.empty();
-    }
-
-    @Override
-    public String configId() {
-      return "test";
-    }
-
-    @Override
-    public FileFacts file(Path path) {
-      return ConfigEnvironment.ofThisMachine().file(path);
-    }
-
-    @Override
-    public List<Path> searchPath() {
-      return List.of();
-    }
-
-    @Override
-    public Optional<InetAddress> resolve(String hostName) {
-      return Optional.empty();
-    }
-
-    @Override
-    public Optional<Integer> routeName(String kind, String name) {
-      return Optional.empty();
-    }
-  }
-
   private static VrrpDesired desired(String text) {
     Configuration configuration =
-        ConfigLoader.parse("test.conf", text, new Anywhere()).configuration();
+        ConfigLoader.parse("test.conf", text, ConfigEnvironment.withEveryInterface("test"))
+            .configuration();
     return new VrrpDesired(
         configuration.vrrpInstances(),
         configuration.syncGroups(),

@@ -2,8 +2,8 @@ package dev.sluice.hooks.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
-import dev.sluice.director.testing.EveryInterface;
 import dev.sluice.linux.Diagnosis;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,7 +16,8 @@ class ScriptFaultsTest {
   @TempDir Path folder;
 
   private static List<String> of(String text) {
-    return ScriptFaults.of(ConfigLoader.parse("x.conf", text, new EveryInterface()))
+    return ScriptFaults.of(
+            ConfigLoader.parse("x.conf", text, ConfigEnvironment.withEveryInterface("test")))
         .values()
         .stream()
         .map(Diagnosis::sentence)

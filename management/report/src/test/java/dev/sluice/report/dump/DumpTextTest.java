@@ -3,11 +3,11 @@ package dev.sluice.report.dump;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.bfd.BfdSnapshot;
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.model.vrrp.VrrpInstance;
-import dev.sluice.director.testing.EveryInterface;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
@@ -157,7 +157,7 @@ class DumpTextTest {
 
   private Configuration configuration(String text) throws IOException {
     Path file = Files.writeString(folder.resolve("router.conf"), text);
-    return ConfigLoader.load(file, new EveryInterface()).configuration();
+    return ConfigLoader.load(file, ConfigEnvironment.withEveryInterface("test")).configuration();
   }
 
   private DumpInput input() throws IOException {

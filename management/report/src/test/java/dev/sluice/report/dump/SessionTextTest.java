@@ -7,8 +7,8 @@ import dev.sluice.bfd.BfdEvent;
 import dev.sluice.bfd.BfdSettings;
 import dev.sluice.bfd.BfdSnapshot;
 import dev.sluice.bfd.BfdState;
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
-import dev.sluice.director.testing.EveryInterface;
 import dev.sluice.vrrp.VrrpSnapshot;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -60,7 +60,8 @@ class SessionTextTest {
             "",
             null);
     return new DumpInput(
-        ConfigLoader.parse("test.conf", text, new EveryInterface()).configuration(),
+        ConfigLoader.parse("test.conf", text, ConfigEnvironment.withEveryInterface("test"))
+            .configuration(),
         VrrpSnapshot.empty(),
         new BfdSnapshot(List.of(session), true, Map.of(), Map.of()),
         List.of(),

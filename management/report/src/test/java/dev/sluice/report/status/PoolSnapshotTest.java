@@ -8,9 +8,9 @@ import dev.sluice.check.CheckId;
 import dev.sluice.check.CheckPhase;
 import dev.sluice.check.CheckResult;
 import dev.sluice.check.CheckSnapshot;
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.testing.EveryInterface;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.PoolInput;
@@ -41,7 +41,7 @@ class PoolSnapshotTest {
                 }
               }
               """,
-              new EveryInterface())
+              ConfigEnvironment.withEveryInterface("test"))
           .configuration()
           .virtualServers()
           .getFirst();

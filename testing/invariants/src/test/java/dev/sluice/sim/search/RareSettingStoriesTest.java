@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.announce.provider.ProviderAnswer.Reason;
 import dev.sluice.announce.provider.ProviderCall;
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.cluster.MachineSpec;
 import dev.sluice.sim.cluster.Setup;
-import dev.sluice.sim.story.BareEnvironment;
 import dev.sluice.sim.story.Bgp;
 import dev.sluice.sim.story.Configurations;
 import dev.sluice.sim.story.Fault;
@@ -150,7 +150,7 @@ class RareSettingStoriesTest {
           }
         }
         """;
-    LoadResult loaded = ConfigLoader.parse("test.conf", text, new BareEnvironment());
+    LoadResult loaded = ConfigLoader.parse("test.conf", text, ConfigEnvironment.simulated());
     assertThat(loaded.losses()).isEmpty();
     var port = new MachineSpec.Port("lan", InetAddress.ofLiteral("10.1.0." + (director + 1)));
     return new MachineSpec(

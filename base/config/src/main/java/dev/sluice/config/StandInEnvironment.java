@@ -6,15 +6,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A director's machine, seen from another one. Its interfaces, users and files are assumed to
- * exist, because only the director itself can tell.
+ * The machine that a file was written for, as far as {@code here} can stand in for it. Every
+ * interface exists, and no address is known.
+ *
+ * @param isRemote users and files are assumed to exist, too, because only that machine can tell
  */
-record DirectorEnvironment(ConfigEnvironment here, String configId) implements ConfigEnvironment {
-  @Override
-  public boolean isRemote() {
-    return true;
-  }
-
+record StandInEnvironment(
+    ConfigEnvironment here, String configId, String currentUser, boolean isRemote)
+    implements ConfigEnvironment {
   @Override
   public boolean interfaceExists(String name) {
     return true;
@@ -22,17 +21,12 @@ record DirectorEnvironment(ConfigEnvironment here, String configId) implements C
 
   @Override
   public boolean userExists(String user) {
-    return true;
+    return isRemote || here.userExists(user);
   }
 
   @Override
   public boolean groupExists(String group) {
-    return true;
-  }
-
-  @Override
-  public String currentUser() {
-    return "root";
+    return isRemote || here.groupExists(group);
   }
 
   @Override
@@ -42,7 +36,7 @@ record DirectorEnvironment(ConfigEnvironment here, String configId) implements C
 
   @Override
   public FileFacts file(Path path) {
-    return FileFacts.safeExecutable();
+    return isRemote ? FileFacts.safeExecutable() : here.file(path);
   }
 
   @Override
