@@ -30,7 +30,7 @@ enum chooser {
 	CHOSEN_BY_TEMPLATE = 2,
 };
 
-/* The answer, in the packet's place; ServerQuestion.java has the same. */
+/* The answer, in the packet's place; ServerQuestion.java reads it. */
 struct server_answer {
 	__u32 verdict;
 	__u32 service;

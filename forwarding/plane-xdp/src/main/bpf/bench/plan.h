@@ -24,7 +24,7 @@
 #define DESTINATION6_AT 50
 #define PORTS6_AT 54
 
-/* Written by PacketSender.java, which knows the offsets. */
+/* Written by PacketSender.java, which gets all numbers of this file from ./dev layout. */
 /* In `tunnel`: the candidate puts an answer of another length in the packet's place. */
 #define PLAN_REPLACED 2
 /* In `answers`, for IPv4 with full NAT: requests whose ends are recorded as their server sees them; its replies. */
@@ -71,10 +71,7 @@ struct {
 	__type(value, struct ends);
 } recorded SEC(".maps");
 
-/*
- * Clients that are not strewn, as they come from a gateway, a load test, or an office.
- * PacketSender.java has the same.
- */
+/* Clients that are not strewn, as they come from a gateway, a load test, or an office. */
 enum crowd {
 	CROWD_STREWN = 0, /* each address once, with any port */
 	CROWD_PORTS = 1, /* few addresses, 16,384 ports of each, one after the other */

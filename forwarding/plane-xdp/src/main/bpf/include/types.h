@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * The structs in the maps. Java has the same offsets in Layout.java; LayoutTest asks the compiler. A
+ * The structs in the maps. After a change, ./dev layout writes Java's constants for them (Layout.java). A
  * change of anything here, or of a hash, needs a new SLUICE_LAYOUT: a starting daemon replaces a plane of
  * another layout instead of adopting it, and migrates its connections with the help of the plane's
  * description of its tables (TableDescription.java). Addresses and ports are in network order, unless

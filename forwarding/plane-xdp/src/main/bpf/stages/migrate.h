@@ -22,7 +22,6 @@
 #include "sharing.h"
 #include "states.h"
 
-/* ConnectionWriter.java has the same. */
 enum migrated_kind {
 	MIGRATED_ESTABLISHED = 0,
 	MIGRATED_HALF_OPEN = 1,
@@ -42,7 +41,7 @@ struct migrated_conn {
 
 #define CONNS_AT_ONCE 96
 
-/* Two counts in one result. ConnectionWriter.java has the same. */
+/* Two counts in one result. */
 #define ONE_HOMELESS 1
 #define ONE_RECYCLED 0x100
 

@@ -16,7 +16,6 @@
 #include "local_port.h"
 #include "migrate.h"
 
-/* ConnectionWriter.java has the same. */
 struct migrated_port {
 	struct migrated_conn conn;
 	/* As in struct local_port. */

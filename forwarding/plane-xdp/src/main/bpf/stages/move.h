@@ -105,7 +105,7 @@ __noinline int move_entry(__u32 set, __u32 way)
 
 #define SETS_AT_ONCE 64
 
-/* Position and results, in the packet of the test-run. TableResizer.java has the same. */
+/* Position and results, in the packet of the test-run. */
 struct move {
 	__u32 set;     /* the next one */
 	__u32 spilled; /* entries that were found there */

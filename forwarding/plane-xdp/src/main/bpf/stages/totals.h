@@ -15,7 +15,6 @@
 
 #include "../include/maps.h"
 
-/* MigratedTotals.java has the same. */
 struct migrated_total {
 	__u32 number;  /* of a real server; of a counter where is_counter */
 	__u32 is_counter;

@@ -25,51 +25,6 @@ import java.util.stream.Stream;
  * ./dev layout} runs this file without a build, so it imports only the JDK.
  */
 final class LayoutGenerator {
-  /**
-   * A generated class.
-   *
-   * @param sources the programs that are compiled for it
-   * @param headers each struct, enum and macro without arguments in them is shared
-   * @param others a pattern for what is shared of other files, and for the pinned per-CPU maps and
-   *     variables
-   * @param maps whether the class lists the maps
-   */
-  record Target(
-      String module, String name, String sources, String headers, String others, boolean maps) {
-    Path file(Path root) {
-      return root.resolve("forwarding", module, "src/main/java", name.replace('.', '/') + ".java");
-    }
-  }
-
-  static final List<Target> TARGETS =
-      List.of(
-          new Target(
-              "plane-xdp",
-              "dev.sluice.plane.xdp.layout.Layout",
-              "sluice_xdp.bpf.c sluice_tc.bpf.c sluice_which.bpf.c",
-              "include/types.h include/record_types.h",
-              """
-              drops | table_description | migrated_\\w+ | port_outcome | move | server_answer | chooser
-              | PROGRAM_\\w+ | IPSEC_(TO|FROM|BYTES) | (CONNS|PORTS|SETS|TOTALS)_AT_ONCE | ONE_RECYCLED
-              | SET_SHIFT | SPILL | FORMER | LINES_AT_MOST | (SERVICE|OTHER)_HASH
-              | config | counters | replays | outgoings | proofs | trace_records | due_records | questions
-              """,
-              true),
-          new Target(
-              "plane-xdp",
-              "dev.sluice.plane.xdp.PacketSenderLayout",
-              "bench/reference.bpf.c",
-              "bench/plan.h",
-              "",
-              false),
-          new Target(
-              "lvs",
-              "dev.sluice.lvs.connection.RecordLayout",
-              "include/types.h",
-              "",
-              "record | FAMILY_IPV6",
-              false));
-
   private static final Pattern DECLARATION =
       Pattern.compile(
           "^(?<kind>#define|struct|union|enum) (?<name>\\w+)[ \\t]+(?<body>\\{[^}]*|\\S.*)",
@@ -87,14 +42,14 @@ final class LayoutGenerator {
           MULTILINE);
 
   private final Path bpf;
-  private final Target target;
+  private final LayoutTarget target;
   private final Set<String> inHeaders = new HashSet<>();
   private final Set<String> written = new HashSet<>();
   private final StringBuilder constants = new StringBuilder();
   private final StringBuilder structs = new StringBuilder();
   private final Set<String> shapes = new TreeSet<>(); // sorted, so config is pinned last
 
-  private LayoutGenerator(Path root, Target target) {
+  private LayoutGenerator(Path root, LayoutTarget target) {
     this.bpf = root.resolve("forwarding/plane-xdp/src/main/bpf");
     this.target = target;
   }
@@ -102,25 +57,25 @@ final class LayoutGenerator {
   /** The argument is the checkout. */
   public static void main(String[] args) throws IOException, InterruptedException {
     Path root = Path.of(args[0]);
-    for (Target target : TARGETS) {
+    for (LayoutTarget target : LayoutTarget.ALL) {
       Files.writeString(target.file(root), generate(root, target));
       System.out.println("wrote " + root.relativize(target.file(root)));
     }
   }
 
-  static String generate(Path root, Target target) throws IOException, InterruptedException {
+  static String generate(Path root, LayoutTarget target) throws IOException, InterruptedException {
     return new LayoutGenerator(root, target).text();
   }
 
   private String text() throws IOException, InterruptedException {
-    for (String header : words(target.headers)) {
+    for (String header : words(target.headers())) {
       find(DECLARATION, Files.readString(bpf.resolve(header)))
           .forEach(found -> inHeaders.add(found.group("name")));
     }
-    for (String source : words(target.sources)) {
+    for (String source : words(target.sources())) {
       read(source);
     }
-    int dot = target.name.lastIndexOf('.');
+    int dot = target.name().lastIndexOf('.');
     String maps =
         "\n  public static final List<MapShape> MAPS =\n      List.of(\n%s);\n"
             .formatted(String.join(",\n", shapes));
@@ -136,11 +91,11 @@ final class LayoutGenerator {
     }
     """
         .formatted(
-            target.name.substring(0, dot),
-            target.name.substring(dot + 1),
-            target.maps ? "\nimport dev.sluice.linux.bpf.MapType;\nimport java.util.List;\n" : "",
+            target.name().substring(0, dot),
+            target.name().substring(dot + 1),
+            target.maps() ? "\nimport dev.sluice.linux.bpf.MapType;\nimport java.util.List;\n" : "",
             constants,
-            target.maps ? maps : "",
+            target.maps() ? maps : "",
             structs);
   }
 
@@ -168,7 +123,7 @@ final class LayoutGenerator {
     List<String> asked = new ArrayList<>();
     numbers.keySet().forEach(name -> asked.addAll(List.of(name, "sizeof(" + name + ")")));
     records.forEach(record -> asked.add("sizeof(" + record + ")"));
-    List<MatchResult> maps = target.maps ? sharedMaps(code) : List.of();
+    List<MatchResult> maps = target.maps() ? sharedMaps(code) : List.of();
     maps.forEach(map -> asked.addAll(shapeNumbers(map)));
 
     StringBuilder probe = new StringBuilder(include);
@@ -189,7 +144,7 @@ final class LayoutGenerator {
   }
 
   private boolean isListed(String name) {
-    return name.matches("(?x)" + target.others);
+    return name.matches("(?x)" + target.others());
   }
 
   /** Per-CPU maps and variables are one program's working memory, unless they are listed. */

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.Command;
 import dev.sluice.lvs.connection.ConnectionState;
-import dev.sluice.plane.xdp.layout.LayoutGenerator.Target;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -28,7 +27,7 @@ class LayoutTest {
   @Test
   void theGeneratedFilesAreCurrent() throws IOException, InterruptedException {
     Assumptions.assumeTrue(Command.find("clang").isPresent(), "needs clang");
-    for (Target target : LayoutGenerator.TARGETS) {
+    for (LayoutTarget target : LayoutTarget.ALL) {
       assertThat(target.file(ROOT))
           .as("%s differs from the C: run ./dev layout", target.name())
           .hasContent(LayoutGenerator.generate(ROOT, target));

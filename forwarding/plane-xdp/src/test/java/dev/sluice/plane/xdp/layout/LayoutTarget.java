@@ -1,0 +1,49 @@
+package dev.sluice.plane.xdp.layout;
+
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * A class that {@link LayoutGenerator} writes.
+ *
+ * @param sources the programs that are compiled for it
+ * @param headers each struct, enum and macro without arguments in them is shared
+ * @param others a pattern for what is shared of other files, and for the pinned per-CPU maps and
+ *     variables
+ * @param maps whether the class lists the maps
+ */
+record LayoutTarget(
+    String module, String name, String sources, String headers, String others, boolean maps) {
+  static final List<LayoutTarget> ALL =
+      List.of(
+          new LayoutTarget(
+              "plane-xdp",
+              "dev.sluice.plane.xdp.layout.Layout",
+              "sluice_xdp.bpf.c sluice_tc.bpf.c sluice_which.bpf.c",
+              "include/types.h include/record_types.h",
+              """
+              drops | table_description | migrated_\\w+ | port_outcome | move | server_answer | chooser
+              | PROGRAM_\\w+ | IPSEC_(TO|FROM|BYTES) | (CONNS|PORTS|SETS|TOTALS)_AT_ONCE | ONE_RECYCLED
+              | SET_SHIFT | SPILL | FORMER | LINES_AT_MOST | (SERVICE|OTHER)_HASH
+              | config | counters | replays | outgoings | proofs | trace_records | due_records | questions
+              """,
+              true),
+          new LayoutTarget(
+              "plane-xdp",
+              "dev.sluice.plane.xdp.PacketSenderLayout",
+              "bench/reference.bpf.c",
+              "bench/plan.h",
+              "",
+              false),
+          new LayoutTarget(
+              "lvs",
+              "dev.sluice.lvs.connection.RecordLayout",
+              "include/types.h",
+              "",
+              "record | FAMILY_IPV6",
+              false));
+
+  Path file(Path root) {
+    return root.resolve("forwarding", module, "src/main/java", name.replace('.', '/') + ".java");
+  }
+}
