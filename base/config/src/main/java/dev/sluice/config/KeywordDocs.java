@@ -4,9 +4,9 @@ import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.read.Language;
 import dev.sluice.config.read.track.ProgramBuilder;
 import dev.sluice.config.table.Block;
-import dev.sluice.config.table.ClosestWord;
 import dev.sluice.config.table.Keyword;
 import dev.sluice.config.table.ValueType;
+import dev.sluice.linux.Suggestion;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -129,7 +129,7 @@ public final class KeywordDocs {
   public static java.util.Optional<String> nearest(String word) {
     Set<String> names = new LinkedHashSet<>();
     all().forEach(e -> names.add(e.keyword()));
-    return ClosestWord.of(word, names);
+    return Suggestion.inFile(word, names);
   }
 
   /** A keyword in words, several lines. */

@@ -1,7 +1,7 @@
 package dev.sluice.config;
 
 import dev.sluice.config.model.script.Secrecy;
-import dev.sluice.config.table.ClosestWord;
+import dev.sluice.linux.Suggestion;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Locale;
@@ -66,7 +66,7 @@ public final class SecretKeywords {
       return of(word);
     }
     String lower = word.toLowerCase(Locale.ROOT);
-    Optional<String> near = ClosestWord.of(lower, SECRET.keySet());
+    Optional<String> near = Suggestion.inFile(lower, SECRET.keySet());
     if (near.isPresent()) {
       return of(near.get());
     }

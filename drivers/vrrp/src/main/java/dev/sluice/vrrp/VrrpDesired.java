@@ -77,8 +77,8 @@ public record VrrpDesired(
         syncGroups,
         scripts,
         startupDelay,
-        GlobalDefs.defaults(),
-        ProcessSettings.defaults(),
+        Configuration.empty().global(),
+        Configuration.empty().process(),
         List.of(),
         StaticObjects.none());
   }

@@ -1,7 +1,7 @@
 package dev.sluice.cli.command;
 
-import dev.sluice.api.Suggestion;
 import dev.sluice.daemon.process.RunOptions.PlaneKind;
+import dev.sluice.linux.Suggestion;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

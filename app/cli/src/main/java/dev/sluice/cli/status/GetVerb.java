@@ -1,12 +1,12 @@
 package dev.sluice.cli.status;
 
-import dev.sluice.api.Suggestion;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.command.Watch;
+import dev.sluice.linux.Suggestion;
 import java.io.PrintStream;
 import java.time.Instant;
 import java.util.Collections;

@@ -1,7 +1,6 @@
 package dev.sluice.cli.verbs;
 
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.Suggestion;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.status.StatusReport;
@@ -11,6 +10,7 @@ import dev.sluice.cli.command.RunSettings;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.why.WhyVerb;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.Suggestion;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.sluice.cli.verbs;
 
-import dev.sluice.api.Suggestion;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Verb;
+import dev.sluice.linux.Suggestion;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;

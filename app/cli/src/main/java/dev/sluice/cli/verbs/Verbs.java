@@ -1,6 +1,5 @@
 package dev.sluice.cli.verbs;
 
-import dev.sluice.api.Suggestion;
 import dev.sluice.cli.change.AddVerb;
 import dev.sluice.cli.change.DrainVerb;
 import dev.sluice.cli.change.MaintenanceVerb;
@@ -38,6 +37,7 @@ import dev.sluice.cli.top.TopVerb;
 import dev.sluice.cli.why.TraceVerb;
 import dev.sluice.cli.why.WhichVerb;
 import dev.sluice.cli.why.WhyVerb;
+import dev.sluice.linux.Suggestion;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

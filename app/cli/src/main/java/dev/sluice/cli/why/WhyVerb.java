@@ -1,7 +1,6 @@
 package dev.sluice.cli.why;
 
 import dev.sluice.api.Api;
-import dev.sluice.api.Suggestion;
 import dev.sluice.api.control.ControlClient.Connection;
 import dev.sluice.api.control.ControlClient.NoDaemonException;
 import dev.sluice.api.control.ControlClient.RefusedException;
@@ -21,6 +20,7 @@ import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.command.Watch;
 import dev.sluice.cli.status.AnnounceText;
 import dev.sluice.cli.text.TextTable;
+import dev.sluice.linux.Suggestion;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Collectors;

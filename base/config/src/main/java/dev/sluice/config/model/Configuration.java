@@ -17,6 +17,8 @@ import dev.sluice.config.model.track.TrackerDefs;
 import dev.sluice.config.model.vrrp.GarpGroup;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
+import dev.sluice.config.read.global.DaemonKeywords;
+import dev.sluice.config.read.global.GlobalTable;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -134,11 +136,11 @@ public record Configuration(
         || vrrpInstances.stream().anyMatch(i -> i.link().syncDaemonInterface() != null);
   }
 
-  /** The configuration of a daemon that was started without a file. */
+  /** The configuration of a daemon that was started without a file: the keywords' defaults. */
   public static Configuration empty() {
     return new Configuration(
-        GlobalDefs.defaults(),
-        ProcessSettings.defaults(),
+        GlobalTable.EMPTY,
+        DaemonKeywords.EMPTY,
         List.of(),
         List.of(),
         TrackerDefs.none(),

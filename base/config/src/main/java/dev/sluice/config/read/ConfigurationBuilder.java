@@ -4,8 +4,6 @@ import dev.sluice.config.model.address.RouteSpec;
 import dev.sluice.config.model.address.RuleSpec;
 import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.model.check.ClientCertificate;
-import dev.sluice.config.model.global.ProcessSettings.CarrierDelay;
-import dev.sluice.config.model.global.ProcessSettings.PolledInterface;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.track.TrackGroup;
@@ -13,7 +11,6 @@ import dev.sluice.config.read.announce.AnnounceBuilder;
 import dev.sluice.config.read.api.ApiBuilder;
 import dev.sluice.config.read.cluster.ClusterBuilder;
 import dev.sluice.config.read.floating.FloatingBuilder;
-import dev.sluice.config.read.global.GlobalBuilder;
 import dev.sluice.config.read.service.ClientGroups;
 import dev.sluice.config.read.service.ConnectionSyncBuilder;
 import dev.sluice.config.read.service.KubernetesBuilder;
@@ -30,9 +27,9 @@ import dev.sluice.config.read.track.TrackProcessBuilder;
 import dev.sluice.config.read.vrrp.GarpGroupBuilder;
 import dev.sluice.config.read.vrrp.InstanceBuilder;
 import dev.sluice.config.read.vrrp.SyncGroupBuilder;
+import dev.sluice.config.table.Values;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.config.text.Word;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -42,8 +39,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A whole configuration while it is read: the builder of the outermost block. */
-public final class ConfigurationBuilder {
-  public final GlobalBuilder global = new GlobalBuilder();
+public final class ConfigurationBuilder extends Values {
+  public final Values global = new Values(null);
   public final Map<String, ScriptBuilder> scripts = new LinkedHashMap<>();
   public final Map<String, TrackFileBuilder> trackFiles = new LinkedHashMap<>();
   public final Map<String, TrackProcessBuilder> trackProcesses = new LinkedHashMap<>();
@@ -80,15 +77,6 @@ public final class ConfigurationBuilder {
   /** Those whose value is no number, and is passed to no plane. */
   public final List<Word> sysctlsOnly = new ArrayList<>();
 
-  @Nullable String networkNamespace;
-  @Nullable String ipvsNamespace;
-  boolean namespaceWithIpsets;
-  @Nullable String instanceName;
-  boolean usePidDirectory;
-  Duration childWaitTime = Duration.ofSeconds(5);
-  boolean linkbeatPolling;
-  final List<PolledInterface> polled = new ArrayList<>();
-  final List<CarrierDelay> delays = new ArrayList<>();
   public @Nullable ClientCertificate certificate;
   public @Nullable ConnectionSyncBuilder connectionSync;
   public @Nullable ClusterBuilder cluster;
@@ -103,4 +91,8 @@ public final class ConfigurationBuilder {
   public @Nullable SiteDefaults siteDefaults;
   public final List<ApiBuilder> apis = new ArrayList<>();
   public final List<FloatingBuilder> floating = new ArrayList<>();
+
+  ConfigurationBuilder() {
+    super(null);
+  }
 }

@@ -6,7 +6,6 @@ import dev.sluice.config.model.address.FloatingAddress;
 import dev.sluice.config.model.address.StaticObjects;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.global.GlobalDefs;
-import dev.sluice.config.model.global.ProcessSettings;
 import dev.sluice.config.model.service.LvsDefs;
 import dev.sluice.config.model.track.TrackProgram;
 import dev.sluice.config.model.track.TrackerDefs;
@@ -16,6 +15,8 @@ import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.config.read.api.ApiBuilder;
 import dev.sluice.config.read.check.CheckerCompletion;
 import dev.sluice.config.read.floating.FloatingBuilder;
+import dev.sluice.config.read.global.DaemonKeywords;
+import dev.sluice.config.read.global.GlobalTable;
 import dev.sluice.config.read.script.Scripts;
 import dev.sluice.config.read.service.IpvsLint;
 import dev.sluice.config.read.service.LocalAddressGroup;
@@ -86,7 +87,8 @@ public final class Loader {
     List<VrrpSyncGroup> groups = vrrp.groups(running);
     List<VrrpScript> vrrpScripts = vrrp.scripts();
     vrrp.judgeInterfaces();
-    GlobalDefs global = config.global.build(scripts, vrrpCounts, checkersRun);
+    GlobalDefs global = GlobalTable.build(config.global, scripts::global, vrrpCounts, checkersRun);
+    scripts.counting(checkersRun);
     var checks = new CheckerCompletion(config, context, scripts);
     List<TrackProgram> programs = ProgramBuilder.build(config, instances, groups, checks, context);
     TrackerDefs trackers = trackers(config, context, vrrpScripts, programs);
@@ -96,7 +98,7 @@ public final class Loader {
     Configuration configuration =
         new Configuration(
             global,
-            process(config),
+            DaemonKeywords.build(config),
             instances,
             groups,
             trackers,
@@ -133,19 +135,6 @@ public final class Loader {
     SiteBuilder.lint(config, configuration, context.diagnostics());
     return new Loaded(
         configuration, UnchangedServices.of(config), IpvsLint.of(config, configuration));
-  }
-
-  private static ProcessSettings process(ConfigurationBuilder config) {
-    return new ProcessSettings(
-        config.networkNamespace,
-        config.ipvsNamespace,
-        config.namespaceWithIpsets,
-        config.instanceName,
-        config.usePidDirectory,
-        config.childWaitTime,
-        config.linkbeatPolling,
-        config.polled,
-        config.delays);
   }
 
   private static TrackerDefs trackers(

@@ -1,7 +1,5 @@
 package dev.sluice.config.read;
 
-import dev.sluice.config.model.global.ProcessSettings.CarrierDelay;
-import dev.sluice.config.model.global.ProcessSettings.PolledInterface;
 import dev.sluice.config.model.track.TrackGroup;
 import dev.sluice.config.read.address.AddressLine;
 import dev.sluice.config.read.address.RouteLine;
@@ -10,6 +8,7 @@ import dev.sluice.config.read.announce.AnnounceBuilder;
 import dev.sluice.config.read.api.ApiBuilder;
 import dev.sluice.config.read.cluster.ClusterBuilder;
 import dev.sluice.config.read.floating.FloatingTable;
+import dev.sluice.config.read.global.DaemonKeywords;
 import dev.sluice.config.read.global.GlobalTable;
 import dev.sluice.config.read.service.KubernetesBuilder;
 import dev.sluice.config.read.service.ServiceBlocks;
@@ -17,99 +16,16 @@ import dev.sluice.config.read.service.SiteBuilder;
 import dev.sluice.config.read.track.ProgramBuilder;
 import dev.sluice.config.read.track.TrackerDefinitions;
 import dev.sluice.config.read.vrrp.VrrpBlocks;
-import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
-import dev.sluice.config.table.Types;
 import dev.sluice.config.text.Word;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 
 /** The outermost keywords. */
 final class RootTable {
   static final Block<ConfigurationBuilder> TABLE = Block.named("the configuration");
 
   private RootTable() {}
-
-  private static void processes() {
-    TABLE
-        .row("net_namespace", Types.text("NAME"), (b, v) -> b.networkNamespace = v)
-        .absentIsError()
-        .meaning("Network namespace to run in, as created by ip netns; a reload cannot change it.");
-    TABLE
-        .row(
-            "net_namespace_ipvs",
-            Types.optional(Types.text("NAME"), ""),
-            (b, v) -> b.ipvsNamespace = v)
-        .notYet()
-        .standard("net_namespace")
-        .meaning("Namespace of IPVS; without a name, the original one.");
-    TABLE
-        .flag("namespace_with_ipsets", b -> b.namespaceWithIpsets = true)
-        .noEffect()
-        .meaning("Allow ip sets in a namespace; sluice needs none.");
-    TABLE
-        .row("instance", Types.text("NAME"), (b, v) -> b.instanceName = v)
-        .absentIsError()
-        .meaning(
-            "Distinguishes several daemons on one machine in the names of dump and pid files.");
-    TABLE
-        .flag("use_pid_dir", b -> b.usePidDirectory = true)
-        .meaning("Started as keepalived, the daemon writes its pid file to /run/keepalived.");
-    TABLE
-        .row("child_wait_time", Types.seconds(), (b, v) -> b.childWaitTime = v)
-        .noEffect()
-        .standard("5")
-        .meaning("Seconds that child processes have to end; sluice has none.");
-    TABLE
-        .flag("linkbeat_use_polling", b -> b.linkbeatPolling = true)
-        .meaning("Poll the link state once a second instead of relying on kernel notifications.");
-    TABLE
-        .lines("linkbeat_interfaces", "INTERFACE [MII|ETHTOOL|IOCTL]", _ -> {}, RootTable::polled)
-        .meaning("Poll the link state of these interfaces only.");
-    TABLE
-        .lines("interface_up_down_delays", "INTERFACE DOWN [UP]", _ -> {}, RootTable::delay)
-        .meaning(
-            "Seconds (0..255) for which a link state must be stable before it applies; UP"
-                + " defaults to 0.");
-  }
-
-  private static void polled(ConfigurationBuilder b, Args args) {
-    Word name = args.poll();
-    Word method = args.poll();
-    if (name == null || absent(args, name)) {
-      return;
-    }
-    String way = method == null ? null : method.text();
-    if (method != null && !Set.of("MII", "ETHTOOL", "IOCTL").contains(method.text())) {
-      args.invalid(
-          method, "unknown-value", "unknown way to poll '" + way + "'", "MII, ETHTOOL or IOCTL");
-      way = null;
-    }
-    b.polled.add(new PolledInterface(name.text(), way));
-  }
-
-  private static void delay(ConfigurationBuilder b, Args args) {
-    Word name = args.poll();
-    if (name == null || absent(args, name)) {
-      return;
-    }
-    Duration down = args.hasNext() ? Types.seconds("0", "255").read(args) : Duration.ZERO;
-    Duration up = args.hasNext() ? Types.seconds("0", "255").read(args) : Duration.ZERO;
-    if (down != null && up != null) {
-      b.delays.add(new CarrierDelay(name.text(), down, up));
-    }
-  }
-
-  private static boolean absent(Args args, Word name) {
-    if (args.context().interfaceExists(name.text()) || args.context().interfacesMayCome()) {
-      return false;
-    }
-    args.rest();
-    args.invalid(name, "no-such-interface", "there is no interface '" + name.text() + "'", "");
-    return true;
-  }
 
   private static void statics() {
     TABLE
@@ -181,20 +97,13 @@ final class RootTable {
                 + " immediately instead.");
   }
 
-  private static void dialects() {
-    String text = "a block of Alibaba's LVS and DPVS; sluice ignores it, as keepalived does";
-    for (String keyword : List.of("blklst_address_group", "whtlst_address_group")) {
-      TABLE.flag(keyword, b -> {}).dialect(text);
-    }
-  }
-
   static {
     TABLE
         .block(
             "global_defs", "", GlobalTable.TABLE, (b, args) -> b.global, (b, child, context) -> {})
         .meaning("Global settings.");
     ClusterBuilder.add(TABLE);
-    processes();
+    TABLE.add(DaemonKeywords.ROWS);
     statics();
     TrackerDefinitions.add(TABLE);
     ProgramBuilder.add(TABLE);
@@ -205,6 +114,8 @@ final class RootTable {
     FloatingTable.add(TABLE);
     KubernetesBuilder.add(TABLE);
     ApiBuilder.add(TABLE);
-    dialects();
+    String alibaba = "a block of Alibaba's LVS and DPVS; sluice ignores it, as keepalived does";
+    TABLE.dialect("blklst_address_group", alibaba);
+    TABLE.dialect("whtlst_address_group", alibaba);
   }
 }

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Block<B> {
   private final String name;
-  private final List<Keyword<B>> rows = new ArrayList<>();
-  private final Map<String, Keyword<B>> byName = new HashMap<>();
+  private final List<Keyword<?>> rows = new ArrayList<>();
+  private final Map<String, Keyword<?>> byName = new HashMap<>();
 
   private Block(String name) {
     this.name = name;
@@ -32,19 +33,24 @@ public final class Block<B> {
     return new Block<>(name);
   }
 
+  /** Rows that become a part of one or more tables, by {@link #add(Block)}. */
+  public static <B> Block<B> part() {
+    return new Block<>("");
+  }
+
   public String name() {
     return name;
   }
 
   /** The rows in the order of the documentation. */
-  public List<Keyword<B>> rows() {
+  public List<Keyword<?>> rows() {
     return List.copyOf(rows);
   }
 
   /** The row of a name, an alias or an old name. The first call fills the index, on any thread. */
-  public synchronized @Nullable Keyword<B> find(String keyword) {
+  public synchronized @Nullable Keyword<?> find(String keyword) {
     if (byName.size() < rows.size()) {
-      for (Keyword<B> row : rows) {
+      for (Keyword<?> row : rows) {
         byName.put(row.name(), row);
         row.aliases().forEach(alias -> byName.put(alias, row));
         row.deprecatedNames().forEach(alias -> byName.put(alias, row));
@@ -56,7 +62,7 @@ public final class Block<B> {
   /** Every name that may be written. */
   public List<String> names() {
     List<String> names = new ArrayList<>();
-    for (Keyword<B> row : rows) {
+    for (Keyword<?> row : rows) {
       if (row.dialect().isEmpty()) {
         names.add(row.name());
         names.addAll(row.aliases());
@@ -65,35 +71,85 @@ public final class Block<B> {
     return names;
   }
 
-  /** Completes the row with what its text says; the row is the last one added. */
-  private Keyword<B> add(Keyword<B> row) {
+  /** The shape of one of its rows. */
+  @SuppressWarnings("unchecked") // rows are added only for B or for a supertype
+  Keyword.Shape<B> shapeOf(Keyword<?> row) {
+    return (Keyword.Shape<B>) row.shape();
+  }
+
+  /** Appends the rows of a part. */
+  public Block<B> add(Block<? super B> part) {
+    rows.addAll(part.rows);
+    return this;
+  }
+
+  private <K extends Keyword<K>> K add(K row) {
     rows.add(row);
     return row;
   }
 
+  /** A keyword with a value. */
+  public <T> Setting<T> value(String keyword, ValueType<T> type) {
+    return value(keyword, type, (_, value, _) -> value);
+  }
+
+  /** A keyword whose value is checked further, or has more words than its type reads. */
+  public <S, T> Setting<T> value(
+      String keyword, ValueType<S> type, Setting.Refinement<B, S, T> refinement) {
+    return add(new Setting<>(keyword, type, refinement));
+  }
+
+  /** A keyword without a value: true where it is written. */
+  public Setting<Boolean> flag(String keyword) {
+    return value(keyword, Types.flag()).byDefault(false);
+  }
+
+  /** A flag that is checked further. */
+  public Setting<Boolean> flag(String keyword, Setting.Refinement<B, Boolean, Boolean> check) {
+    return value(keyword, Types.flag(), check).byDefault(false);
+  }
+
+  /**
+   * A block with a value on each line, for {@link Values#all}.
+   *
+   * @param line null: the line is faulty, which has been reported
+   */
+  public <T> Setting<T> list(String keyword, String lineSyntax, Function<Args, @Nullable T> line) {
+    return add(new Setting<>(keyword, lineSyntax, line));
+  }
+
+  /** The keyword of another table. The new row may be described differently. */
+  public <T> Setting<T> again(Setting<T> row) {
+    return add(new Setting<>(row));
+  }
+
+  /** A keyword of a relative of keepalived: reported as unknown, with this explanation. */
+  public void dialect(String keyword, String explanation) {
+    flag(keyword).dialect(explanation);
+  }
+
   /** A keyword with parameters on its line. */
-  public <T> Keyword<B> row(String keyword, ValueType<T> type, BiConsumer<B, T> set) {
+  public <T> Action<B> row(String keyword, ValueType<T> type, BiConsumer<B, T> set) {
     return add(
-        new Keyword<>(
+        new Action<B>(
             keyword,
-            new Keyword.Shape.Values<>(
-                type, (builder, value, args) -> set.accept(builder, value))));
+            new Keyword.Shape.Line<>(type, (builder, value, args) -> set.accept(builder, value))));
   }
 
   /** A keyword whose setter wants to know the place. */
-  public <T> Keyword<B> rowAt(String keyword, ValueType<T> type, Keyword.Setter<B, T> set) {
-    return add(new Keyword<>(keyword, new Keyword.Shape.Values<>(type, set)));
+  public <T> Action<B> rowAt(String keyword, ValueType<T> type, Keyword.Setter<B, T> set) {
+    return add(new Action<B>(keyword, new Keyword.Shape.Line<>(type, set)));
   }
 
   /** A keyword without parameters. */
-  public Keyword<B> flag(String keyword, Consumer<B> set) {
+  public Action<B> flag(String keyword, Consumer<B> set) {
     return row(keyword, Types.flag(), (builder, value) -> set.accept(builder));
   }
 
   /** A block of lines that are no keywords. */
-  public Keyword<B> lines(
+  public Action<B> lines(
       String keyword, String lineSyntax, Consumer<B> begin, BiConsumer<B, Args> line) {
-    return add(new Keyword<>(keyword, new Keyword.Shape.Lines<>(lineSyntax, begin, line)));
+    return add(new Action<B>(keyword, new Keyword.Shape.Lines<>(lineSyntax, begin, line)));
   }
 
   /**
@@ -101,7 +157,7 @@ public final class Block<B> {
    *
    * @param open what the block builds; null: its header is faulty, the whole block is skipped
    */
-  public <C> Keyword<B> namedLines(
+  public <C> Action<B> namedLines(
       String keyword,
       String header,
       String lineSyntax,
@@ -109,7 +165,7 @@ public final class Block<B> {
       BiConsumer<C, Args> line,
       Keyword.Closer<B, C> close) {
     return add(
-        new Keyword<>(
+        new Action<B>(
             keyword, new Keyword.Shape.NamedLines<>(header, lineSyntax, open, line, close)));
   }
 
@@ -119,12 +175,12 @@ public final class Block<B> {
    * @param header what stands between keyword and brace
    * @param open what the block builds; null: its header is faulty, the whole block is skipped
    */
-  public <C> Keyword<B> block(
+  public <C> Action<B> block(
       String keyword,
       String header,
       Block<C> block,
       BiFunction<B, Args, @Nullable C> open,
       Keyword.Closer<B, C> close) {
-    return add(new Keyword<>(keyword, new Keyword.Shape.Sub<>(header, block, open, close)));
+    return add(new Action<B>(keyword, new Keyword.Shape.Sub<>(header, block, open, close)));
   }
 }

@@ -123,6 +123,19 @@ public final class Context {
     return true;
   }
 
+  /**
+   * Gives a block a value of the cluster's defaults, unless it has the keyword.
+   *
+   * @return whether it did
+   */
+  public <T> boolean useDefault(Values block, Setting<T> row, T value) {
+    boolean used = !block.has(row) && useDefault(block, row.name(), row.text(value));
+    if (used) {
+      block.set(row, value);
+    }
+    return used;
+  }
+
   /** Whether any of these keywords stands in a block and was not understood. */
   public boolean hasFailed(Object builder, Set<String> keywords) {
     Set<String> faulty = failed.get(builder);

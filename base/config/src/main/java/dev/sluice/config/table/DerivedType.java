@@ -1,6 +1,8 @@
 package dev.sluice.config.table;
 
 import dev.sluice.config.model.script.Secrecy;
+import dev.sluice.config.text.Word;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +53,60 @@ abstract class DerivedType<S, T> implements ValueType<T> {
   @Override
   public List<String> words() {
     return type.words();
+  }
+
+  @Override
+  public String text(Object value) {
+    return type.text(value);
+  }
+
+  /** A whole number that fits into an int. */
+  static final class Narrowed extends DerivedType<Long, Integer> {
+    Narrowed(ValueType<Long> type) {
+      super(type);
+    }
+
+    @Override
+    public @Nullable Integer read(Args args) {
+      Long value = type.read(args);
+      return value == null ? null : value.intValue();
+    }
+  }
+
+  /** One or more whole numbers; a faulty one behind the first is left out. */
+  static final class Numbers extends DerivedType<Integer, List<Integer>> {
+    Numbers(ValueType<Integer> type) {
+      super(type);
+    }
+
+    @Override
+    public @Nullable List<Integer> read(Args args) {
+      Integer first = type.read(args);
+      if (first == null) {
+        return null;
+      }
+      List<Integer> all = new ArrayList<>(List.of(first));
+      while (args.hasNext()) {
+        Integer next = type.read(args);
+        if (next != null) {
+          all.add(next);
+        }
+      }
+      return all;
+    }
+  }
+
+  /** The first word, with its position. */
+  static final class Located extends DerivedType<String, Word> {
+    Located(ValueType<String> type) {
+      super(type);
+    }
+
+    @Override
+    public @Nullable Word read(Args args) {
+      Word word = args.peek();
+      return type.read(args) == null ? null : word;
+    }
   }
 
   /** It may be left out. */

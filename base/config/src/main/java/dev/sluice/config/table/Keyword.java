@@ -8,47 +8,71 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One row of a block's table.
+ * One row of a block's table: what the parser and the reference know about a keyword.
  *
- * @param <B> what the block builds
+ * @param <K> the kind of row, which the methods that describe it return
  */
-public final class Keyword<B> {
+public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Action {
   /** Whether the running daemon does what the keyword says. */
   public enum Built {
     /** It does. */
     YES,
-    /** It is read, checked and kept in the model; nothing acts on it. */
+    /** It is read and checked; nothing acts on it. */
     UNSUPPORTED,
     /** keepalived itself ignores it, or it has no meaning here. */
     NO_EFFECT
   }
 
   private final String name;
-  private final Shape<B> shape;
+
   private List<String> aliases = List.of();
   private List<String> deprecated = List.of();
-  private String standard = "";
+  private @Nullable String standard;
   private String since = "";
   private String meaning = "";
   private String deprecation = "";
   private String dialect = "";
   private String faultMeans = "";
-  private String standardUsed = "";
+  private @Nullable String fallback;
   private boolean absentIsError;
   private boolean lineNeeded;
   private boolean fromOutside;
   private @Nullable Secrecy secrecy;
   private Built built = Built.YES;
 
-  Keyword(String name, Shape<B> shape) {
+  Keyword(String name) {
     this.name = name;
-    this.shape = shape;
   }
+
+  /** A row with the same description. */
+  Keyword(Keyword<?> other) {
+    name = other.name;
+    aliases = other.aliases;
+    deprecated = other.deprecated;
+    standard = other.standard;
+    since = other.since;
+    meaning = other.meaning;
+    deprecation = other.deprecation;
+    dialect = other.dialect;
+    faultMeans = other.faultMeans;
+    absentIsError = other.absentIsError;
+    lineNeeded = other.lineNeeded;
+    fromOutside = other.fromOutside;
+    secrecy = other.secrecy;
+    built = other.built;
+  }
+
+  abstract K self();
+
+  abstract Shape<?> shape();
+
+  /** The default as the file would have it; empty: none. */
+  abstract String printedDefault();
 
   /** The parameters of the keyword. */
   sealed interface Shape<B> {
     /** Values on the line. */
-    record Values<B, T>(ValueType<T> type, Setter<B, T> set) implements Shape<B> {}
+    record Line<B, T>(ValueType<T> type, Setter<B, T> set) implements Shape<B> {}
 
     /** A block of lines that are no keywords: names, addresses. */
     record Lines<B>(String lineSyntax, Consumer<B> begin, BiConsumer<B, Args> line)
@@ -95,13 +119,9 @@ public final class Keyword<B> {
     return deprecated;
   }
 
-  Shape<B> shape() {
-    return shape;
-  }
-
   /** The default, as one would write it; empty: none. */
   public String standard() {
-    return standard;
+    return standard != null ? standard : printedDefault();
   }
 
   /** The keepalived version that knows it first; empty: older than 2.2.7. */
@@ -133,104 +153,109 @@ public final class Keyword<B> {
 
   /** The syntax of its parameters. */
   public String syntax() {
-    return switch (shape) {
-      case Shape.Values<B, ?> values -> values.type().syntax();
-      case Shape.Lines<B> lines -> "{ " + lines.lineSyntax() + " … }";
-      case Shape.NamedLines<B, ?> lines -> lines.header() + " { " + lines.lineSyntax() + " … }";
-      case Shape.Sub<B, ?> sub -> (sub.header().isEmpty() ? "" : sub.header() + " ") + "{ … }";
+    return switch (shape()) {
+      case Shape.Line<?, ?> values -> values.type().syntax();
+      case Shape.Lines<?> lines -> "{ " + lines.lineSyntax() + " … }";
+      case Shape.NamedLines<?, ?> lines -> lines.header() + " { " + lines.lineSyntax() + " … }";
+      case Shape.Sub<?, ?> sub -> (sub.header().isEmpty() ? "" : sub.header() + " ") + "{ … }";
     };
   }
 
   /** The type of its parameter; null for blocks. */
   public @Nullable ValueType<?> type() {
-    return shape instanceof Shape.Values<B, ?> values ? values.type() : null;
+    return shape() instanceof Shape.Line<?, ?> values ? values.type() : null;
   }
 
   /** The table of its block; null where it has none. */
   public @Nullable Block<?> block() {
-    return shape instanceof Shape.Sub<B, ?> sub ? sub.block() : null;
+    return shape() instanceof Shape.Sub<?, ?> sub ? sub.block() : null;
   }
 
   /** Whether a brace follows. */
   public boolean isBlock() {
-    return !(shape instanceof Shape.Values<B, ?>);
+    return !(shape() instanceof Shape.Line<?, ?>);
   }
 
   boolean escaped() {
-    return shape instanceof Shape.Values<B, ?> values && values.type().escaped();
+    return shape() instanceof Shape.Line<?, ?> values && values.type().escaped();
   }
 
-  public Keyword<B> alias(String... names) {
+  public K alias(String... names) {
     aliases = List.of(names);
-    return this;
+    return self();
   }
 
-  public Keyword<B> old(String... names) {
+  public K old(String... names) {
     deprecated = List.of(names);
-    return this;
+    return self();
   }
 
-  public Keyword<B> standard(String value) {
-    standard = value;
-    standardUsed = "default " + value + " used";
-    return this;
+  /** Describes the default, where it is no plain value; empty: the reference shows none. */
+  public K standard(String words) {
+    standard = words;
+    return self();
   }
 
-  public Keyword<B> since(String version) {
+  public K since(String version) {
     since = version;
-    return this;
+    return self();
   }
 
-  public Keyword<B> meaning(String text) {
+  public K meaning(String text) {
     meaning = text;
-    return this;
+    return self();
   }
 
-  public Keyword<B> notYet() {
+  public K notYet() {
     built = Built.UNSUPPORTED;
-    return this;
+    return self();
   }
 
-  public Keyword<B> noEffect() {
+  public K noEffect() {
     built = Built.NO_EFFECT;
-    return this;
+    return self();
   }
 
   /** Whether anything acts on it, where that is decided elsewhere. */
-  public Keyword<B> as(Built how) {
+  public K as(Built how) {
     built = how;
-    return this;
+    return self();
   }
 
-  public Keyword<B> deprecated(String reason) {
+  public K deprecated(String reason) {
     deprecation = reason;
-    return this;
+    return self();
   }
 
   /** An absent parameter is an ordinary error with this keyword, not the deadly one. */
-  public Keyword<B> absentIsError() {
+  public K absentIsError() {
     absentIsError = true;
-    return this;
+    return self();
   }
 
   /** The consequence of a value that cannot be used, where that is not the default. */
-  public Keyword<B> faultMeans(String consequence) {
+  public K faultMeans(String consequence) {
     faultMeans = consequence;
-    return this;
+    return self();
   }
 
   /** The consequence of a dropped value, as messages say it. */
   String fallback() {
-    return faultMeans.isEmpty() ? standardUsed : faultMeans;
+    if (fallback == null) {
+      String usual = standard();
+      fallback =
+          !faultMeans.isEmpty() || usual.isEmpty() ? faultMeans : "default " + usual + " used";
+    }
+    return fallback;
   }
 
   /**
    * Allows the keyword in text from outside, such as a block that is added through the API. Not for
    * a keyword that reads a file, runs a program or refers to another block of the configuration.
    */
-  public Keyword<B> fromOutside() {
+  public K fromOutside() {
     fromOutside = true;
-    return this;
+    return self();
   }
 
   /** Whether text from outside may contain it; no keyword may unless its row says so. */
@@ -239,9 +264,9 @@ public final class Keyword<B> {
   }
 
   /** Declares the part of the value that no output may show. */
-  public Keyword<B> secret(Secrecy part) {
+  public K secret(Secrecy part) {
     secrecy = part;
-    return this;
+    return self();
   }
 
   /** The secret part of its value; unless the row declares one, that of its type. */
@@ -251,9 +276,9 @@ public final class Keyword<B> {
   }
 
   /** An empty block is a mistake. */
-  public Keyword<B> atLeastOneLine() {
+  public K atLeastOneLine() {
     lineNeeded = true;
-    return this;
+    return self();
   }
 
   boolean lineNeeded() {
@@ -261,8 +286,8 @@ public final class Keyword<B> {
   }
 
   /** A keyword of a relative of keepalived: reported as unknown, with an explanation. */
-  public Keyword<B> dialect(String name) {
+  public K dialect(String name) {
     dialect = name;
-    return this;
+    return self();
   }
 }

@@ -192,7 +192,7 @@ public final class Parser {
       return;
     }
     Word first = words.get(0);
-    Keyword<B> row = block.find(first.text());
+    Keyword<?> row = block.find(first.text());
     // A line may refer to such a block by its keyword, as 'vrrp_instance NAME' does.
     if ((row == null || outermost.contains(row.name())) && depth > 0 && beginsOutermost(line)) {
       unwind(line, block.name(), innermost);
@@ -206,8 +206,8 @@ public final class Parser {
       return;
     }
     remarks(row, first);
-    switch (row.shape()) {
-      case Keyword.Shape.Values<B, ?> values -> values(row, values, builder, words, line);
+    switch (block.shapeOf(row)) {
+      case Keyword.Shape.Line<B, ?> values -> values(row, values, builder, words, line);
       case Keyword.Shape.Lines<B> lines -> lines(row, lines, builder, words);
       case Keyword.Shape.NamedLines<B, ?> lines -> namedLines(row, lines, builder, words);
       case Keyword.Shape.Sub<B, ?> sub -> sub(row, sub, builder, words, depth);
@@ -230,7 +230,7 @@ public final class Parser {
     return true;
   }
 
-  private <B> void remarks(Keyword<B> row, Word word) {
+  private void remarks(Keyword<?> row, Word word) {
     if (row.deprecatedNames().contains(word.text())) {
       diagnostics.warning(
           word.at(),
@@ -253,8 +253,8 @@ public final class Parser {
   }
 
   private <B, T> void values(
-      Keyword<B> row,
-      Keyword.Shape.Values<B, T> values,
+      Keyword<?> row,
+      Keyword.Shape.Line<B, T> values,
       B builder,
       List<Word> plain,
       TracedText line) {
@@ -407,7 +407,7 @@ public final class Parser {
   }
 
   private <B, C> void namedLines(
-      Keyword<B> row, Keyword.Shape.NamedLines<B, C> lines, B builder, List<Word> header) {
+      Keyword<?> row, Keyword.Shape.NamedLines<B, C> lines, B builder, List<Word> header) {
     Args args = new Args(context, row.name(), "", header, 1);
     C child = lines.open().apply(builder, args);
     if (child == null) {
@@ -428,7 +428,7 @@ public final class Parser {
   }
 
   private <B, C> void sub(
-      Keyword<B> row, Keyword.Shape.Sub<B, C> sub, B builder, List<Word> header, int depth) {
+      Keyword<?> row, Keyword.Shape.Sub<B, C> sub, B builder, List<Word> header, int depth) {
     Args args = new Args(context, header.get(0).text(), "", header, 1);
     C child = depth >= ExpansionLimits.BLOCK_DEPTH ? null : sub.open().apply(builder, args);
     TracedText line = reader.next();
@@ -509,7 +509,7 @@ public final class Parser {
   }
 
   private <B> void unknown(
-      Block<B> block, B builder, @Nullable Keyword<B> dialect, List<Word> words, TracedText line) {
+      Block<B> block, B builder, @Nullable Keyword<?> dialect, List<Word> words, TracedText line) {
     Word word = words.get(0);
     TracedText next = reader.next();
     boolean opens = next != null && LineReader.isOpen(next);

@@ -1,6 +1,7 @@
 package dev.sluice.config.table;
 
 import dev.sluice.config.text.Tokenizer;
+import dev.sluice.linux.Suggestion;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -78,7 +79,7 @@ final class Suggestions {
         }
       }
     }
-    Optional<String> near = ClosestWord.of(word, block.names());
+    Optional<String> near = Suggestion.inFile(word, block.names());
     Keyword<?> row = near.isPresent() ? block.find(near.get()) : null;
     return row == null ? null : new Meant(row.name(), false);
   }

@@ -49,6 +49,11 @@ record TimeType(long leastMicros, long mostMicros, int decimals, int secondShift
     return plain(leastMicros) + ".." + plain(mostMicros) + unit();
   }
 
+  @Override
+  public String text(Object value) {
+    return plain(((Duration) value).toNanos() / 1000);
+  }
+
   private String unit() {
     return switch (secondShift) {
       case 6 -> " s";
@@ -200,7 +205,7 @@ record TimeType(long leastMicros, long mostMicros, int decimals, int secondShift
     return digit && text.length() <= 24;
   }
 
-  private static String decimal(long micros, int shift) {
+  static String decimal(long micros, int shift) {
     return BigDecimal.valueOf(micros, shift).stripTrailingZeros().toPlainString();
   }
 }

@@ -2,6 +2,7 @@ package dev.sluice.config.table;
 
 import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.config.text.Word;
+import dev.sluice.linux.Suggestion;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class Types {
   private Types() {}
 
-  private record Flag() implements ValueType<Boolean> {
+  private record Flag<T>(T value) implements ValueType<T> {
     @Override
     public String syntax() {
       return "";
@@ -28,8 +29,13 @@ public final class Types {
     }
 
     @Override
-    public Boolean read(Args args) {
-      return true;
+    public T read(Args args) {
+      return value;
+    }
+
+    @Override
+    public String text(Object any) {
+      return "";
     }
 
     @Override
@@ -40,28 +46,30 @@ public final class Types {
 
   /** No parameter: being there is all. */
   public static ValueType<Boolean> flag() {
-    return new Flag();
+    return flag(true);
   }
 
-  private record Bool(boolean optional) implements ValueType<Boolean> {
+  /** No parameter: the keyword itself stands for this value. */
+  public static <T> ValueType<T> flag(T value) {
+    return new Flag<>(value);
+  }
+
+  private record Bool() implements ValueType<Boolean> {
     @Override
     public String syntax() {
-      return optional ? "[on|off]" : "on|off";
+      return "[on|off]";
     }
 
     @Override
     public boolean required() {
-      return !optional;
+      return false;
     }
 
     @Override
     public @Nullable Boolean read(Args args) {
-      if (optional && !args.hasNext()) {
-        return true;
-      }
-      Word word = args.require("on or off");
+      Word word = args.poll();
       if (word == null) {
-        return null;
+        return true;
       }
       return switch (word.text()) {
         case "true", "on", "yes" -> true;
@@ -95,12 +103,7 @@ public final class Types {
 
   /** A boolean; alone it means on. */
   public static ValueType<Boolean> optionalBool() {
-    return new Bool(true);
-  }
-
-  /** A boolean that must be written. */
-  public static ValueType<Boolean> bool() {
-    return new Bool(false);
+    return new Bool();
   }
 
   private record Int(long least, long most, boolean exact) implements ValueType<Long> {
@@ -131,13 +134,23 @@ public final class Types {
   }
 
   /** A whole number within bounds. */
-  public static ValueType<Long> integer(long least, long most) {
+  public static ValueType<Integer> integer(int least, int most) {
+    return new DerivedType.Narrowed(longInteger(least, most));
+  }
+
+  /** One or more whole numbers within bounds. */
+  public static ValueType<List<Integer>> integers(int least, int most) {
+    return new DerivedType.Numbers(integer(least, most));
+  }
+
+  /** A whole number within bounds that an int cannot hold. */
+  public static ValueType<Long> longInteger(long least, long most) {
     return new Int(least, most, false);
   }
 
   /** A whole number that decides elections: {@code 100;} is none at all, as for keepalived. */
-  public static ValueType<Long> exactly(long least, long most) {
-    return new Int(least, most, true);
+  public static ValueType<Integer> exactly(int least, int most) {
+    return new DerivedType.Narrowed(new Int(least, most, true));
   }
 
   private record FromOne(String consequence, String remedy) implements ValueType<Integer> {
@@ -325,6 +338,11 @@ public final class Types {
     return new Text(what, Integer.MAX_VALUE);
   }
 
+  /** Any word, with its position: a name that is looked up when the file has been read. */
+  public static ValueType<Word> word(String what) {
+    return new DerivedType.Located(text(what));
+  }
+
   /** A word of limited length; a longer one is cut with a message. */
   public static ValueType<String> text(String what, int longest) {
     return new Text(what, longest);
@@ -361,7 +379,7 @@ public final class Types {
             word,
             "unknown-value",
             args.subject() + ": '" + word.text() + "' is not known",
-            ClosestWord.of(word.text(), values.keySet())
+            Suggestion.inFile(word.text(), values.keySet())
                 .map(near -> "did you mean '" + near + "'?")
                 .orElse("one of " + String.join(", ", values.keySet())));
       }
@@ -376,6 +394,16 @@ public final class Types {
     @Override
     public List<String> refused() {
       return List.of("certainly-not");
+    }
+
+    @Override
+    public String text(Object value) {
+      for (Map.Entry<String, T> entry : values.entrySet()) {
+        if (entry.getValue().equals(value)) {
+          return entry.getKey();
+        }
+      }
+      throw new IllegalArgumentException(value + " is none of " + values.keySet());
     }
 
     @Override
@@ -406,7 +434,12 @@ public final class Types {
   }
 
   /** A value and what swaps its sense. */
-  public record Weight(int value, boolean reverse) {}
+  public record Weight(int value, boolean reverse) {
+    @Override
+    public String toString() {
+      return value + (reverse ? " reverse" : "");
+    }
+  }
 
   private record WeightType(int limit, boolean clamps) implements ValueType<Weight> {
     @Override
@@ -492,9 +525,12 @@ public final class Types {
     return new ScriptCommands.ProcessType();
   }
 
-  /** A user, optionally with a group. */
+  /** Stands for a user that does not exist. */
+  public static final ScriptUser NO_USER = new ScriptUser("", null);
+
+  /** A user, optionally with a group. A faulty one is {@link #NO_USER}: no default replaces it. */
   public static ValueType<ScriptUser> user() {
-    return new ScriptCommands.UserType();
+    return orElse(new ScriptCommands.UserType(), NO_USER);
   }
 
   /** Whether a text is a whole number and nothing else. */

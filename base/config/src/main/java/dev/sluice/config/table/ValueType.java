@@ -1,6 +1,9 @@
 package dev.sluice.config.table;
 
 import dev.sluice.config.model.script.Secrecy;
+import dev.sluice.linux.Addresses;
+import java.net.InetAddress;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +45,17 @@ public interface ValueType<T> {
   /** Parameters that are reported: just outside, of the wrong kind. */
   default List<String> refused() {
     return List.of();
+  }
+
+  /** A value as the file would have it, for defaults. */
+  default String text(Object value) {
+    if (value instanceof Boolean on) {
+      return on ? "on" : "off";
+    }
+    if (value instanceof Duration time) {
+      return TimeType.decimal(time.toNanos() / 1000, 6);
+    }
+    return value instanceof InetAddress address ? Addresses.text(address) : value.toString();
   }
 
   /** Fixed words that may be written, for completion. */

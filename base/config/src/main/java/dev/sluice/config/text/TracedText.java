@@ -84,7 +84,7 @@ public final class TracedText {
    * This text without its characters, which are taken out of the file again when they are needed:
    * for places that keep a hundred thousand until the end of the file.
    */
-  TracedText kept() {
+  public TracedText kept() {
     return source == null ? this : new TracedText(null, length, source, lineStart, line, column);
   }
 

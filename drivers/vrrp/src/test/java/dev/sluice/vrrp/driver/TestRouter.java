@@ -174,7 +174,7 @@ final class TestRouter implements AutoCloseable {
     private final List<UnicastPeer> peers = new ArrayList<>();
     private final List<TrackedInterface> interfaces = new ArrayList<>();
     private final List<TrackedScript> scripts = new ArrayList<>();
-    private GarpSettings garp = GarpSettings.defaults();
+    private GarpSettings garp = Configuration.empty().global().vrrp().announcing().garp();
 
     static Conf of(int priority) {
       Conf conf = new Conf();

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * {@code global_defs}.
  *
  * @param routerId null: the host name
+ * @param withoutEffect the lines that nothing acts on, so that a reload notices a change
  */
 public record GlobalDefs(
     @Nullable String routerId,
@@ -24,66 +25,10 @@ public record GlobalDefs(
     Fifos fifos,
     Monitoring monitoring,
     VrrpDefs vrrp,
-    Lvs lvs) {
-
-  /** keepalived's values where nothing is written. */
-  public static GlobalDefs defaults() {
-    ChildProcess ordinary = new ChildProcess(null, 0, false, 0, 10_000, List.of());
-    return new GlobalDefs(
-        null,
-        new Processes(
-            false,
-            null,
-            "0177",
-            ordinary,
-            ordinary,
-            ordinary,
-            0,
-            Duration.ofSeconds(1),
-            null,
-            false),
-        new Buffers(null, 3, null, null, null, null, null),
-        new ScriptSettings(
-            null,
-            null,
-            Duration.ofSeconds(10),
-            Duration.ofSeconds(10),
-            false,
-            null,
-            false,
-            false,
-            Duration.ofSeconds(60)),
-        new Files(
-            null,
-            null,
-            null,
-            null,
-            new Dumps(false, 1, null, null, null),
-            new Reload(null, null, false, null, false)),
-        new Mail(
-            List.of(),
-            null,
-            new MailServer(null, 25, null, Duration.ofSeconds(30)),
-            null,
-            null,
-            null,
-            false,
-            false),
-        new Fifos(Fifo.none(), Fifo.none(), Fifo.none(), false),
-        new Monitoring(
-            new Snmp(false, false, false, false, false, null),
-            new DBus(false, "org.keepalived.Vrrp1", "none")),
-        VrrpDefs.defaults(),
-        new Lvs(
-            PlaneWish.AUTO,
-            new Timeouts(null, null, null),
-            false,
-            FlushOnStop.NO,
-            null,
-            new Nftables(null, -1, 1000),
-            false,
-            Duration.ofSeconds(5),
-            Duration.ofSeconds(5)));
+    Lvs lvs,
+    List<String> withoutEffect) {
+  public GlobalDefs {
+    withoutEffect = List.copyOf(withoutEffect);
   }
 
   /**
@@ -94,7 +39,6 @@ public record GlobalDefs(
    * @param randomSeed null: the time
    */
   public record Processes(
-      boolean rename,
       @Nullable String name,
       String umask,
       ChildProcess vrrp,
@@ -106,18 +50,13 @@ public record GlobalDefs(
       boolean checkerLogAllFailures) {}
 
   /**
-   * How one of keepalived's processes is called and runs.
+   * How one of keepalived's processes runs.
    *
    * @param realTime 0: off
    * @param realTimeLimitMicros CPU time under real-time scheduling
    */
   public record ChildProcess(
-      @Nullable String name,
-      int nice,
-      boolean noSwap,
-      int realTime,
-      long realTimeLimitMicros,
-      List<Integer> cpus) {
+      int nice, boolean noSwap, int realTime, long realTimeLimitMicros, List<Integer> cpus) {
     public ChildProcess {
       cpus = List.copyOf(cpus);
     }
@@ -125,13 +64,7 @@ public record GlobalDefs(
 
   /** Sizes of receive buffers; null: the kernel's. */
   public record Buffers(
-      @Nullable String vrrpPolicy,
-      int vrrpMultiplier,
-      @Nullable Buffer vrrpCommand,
-      @Nullable Buffer vrrpMonitor,
-      @Nullable Buffer lvsCommand,
-      @Nullable Buffer lvsMonitor,
-      @Nullable Buffer processMonitor) {}
+      @Nullable String vrrpPolicy, @Nullable Buffer vrrpMonitor, @Nullable Buffer processMonitor) {}
 
   /** A size in bytes; forced: beyond the system's limit. */
   public record Buffer(long bytes, boolean forced) {}
@@ -150,44 +83,26 @@ public record GlobalDefs(
       Duration shutdownTimeout,
       boolean enableSecurity,
       @Nullable ScriptUser user,
-      boolean useSymlinkPaths,
       boolean supplementaryGroups,
       Duration notifyTimeout) {}
 
   /** Files and directories. */
-  public record Files(
-      @Nullable String configSaveDirectory,
-      @Nullable String temporaryDirectory,
-      @Nullable String iprouteUsrDirectory,
-      @Nullable String iprouteEtcDirectory,
-      Dumps dumps,
-      Reload reload) {}
+  public record Files(Dumps dumps, Reload reload) {}
 
   /**
    * Dump files; null: under keepalived's names.
    *
    * @param useInstance their names carry network namespace and instance
    */
-  public record Dumps(
-      boolean useInstance,
-      int jsonVersion,
-      @Nullable String state,
-      @Nullable String statistics,
-      @Nullable String json) {}
+  public record Dumps(boolean useInstance, int jsonVersion, @Nullable String state) {}
 
   /**
    * Settings of reloads.
    *
    * @param checkLog null: no check before a reload; empty: checked, not logged
-   * @param file null: none; empty: in the folder of the PID file
    * @param allowEmpty whether a reload may leave nothing of what runs
    */
-  public record Reload(
-      @Nullable String checkLog,
-      @Nullable String timeFile,
-      boolean repeat,
-      @Nullable String file,
-      boolean allowEmpty) {}
+  public record Reload(@Nullable String checkLog, boolean allowEmpty) {}
 
   /**
    * Mail. A null alert switch is unset: checkers mail, VRRP does not.
@@ -257,7 +172,6 @@ public record GlobalDefs(
       boolean flush,
       FlushOnStop flushOnStop,
       @Nullable SyncDaemon syncDaemon,
-      Nftables nftables,
       boolean notifyInitialState,
       Duration vsStatisticsInterval,
       Duration rsStatisticsInterval) {}
@@ -275,9 +189,6 @@ public record GlobalDefs(
     /** Virtual servers are deleted whole. */
     VIRTUAL_SERVERS
   }
-
-  /** Marks for virtual server groups with ranges; null table: none is named. */
-  public record Nftables(@Nullable String table, int priority, long firstFwmark) {}
 
   /**
    * {@code lvs_sync_daemon}.

@@ -10,22 +10,22 @@ import org.jspecify.annotations.Nullable;
  * @param networkNamespace null: the one we were started in
  * @param ipvsNamespace null: the same; empty: the original one
  * @param instance null: the only daemon of the machine
- * @param childWaitTime how long the parent waits at stop
+ * @param withoutEffect the lines that nothing acts on, so that a reload notices a change
  */
 public record ProcessSettings(
     @Nullable String networkNamespace,
     @Nullable String ipvsNamespace,
-    boolean namespaceWithIpsets,
     @Nullable String instance,
     boolean usePidDirectory,
-    Duration childWaitTime,
     boolean linkbeatPolling,
     List<PolledInterface> linkbeatInterfaces,
-    List<CarrierDelay> carrierDelays) {
+    List<CarrierDelay> carrierDelays,
+    List<String> withoutEffect) {
 
   public ProcessSettings {
     linkbeatInterfaces = List.copyOf(linkbeatInterfaces);
     carrierDelays = List.copyOf(carrierDelays);
+    withoutEffect = List.copyOf(withoutEffect);
   }
 
   /**
@@ -37,10 +37,4 @@ public record ProcessSettings(
 
   /** The time for which a carrier must be steady before it counts. */
   public record CarrierDelay(String interfaceName, Duration down, Duration up) {}
-
-  /** keepalived's values where nothing is written. */
-  public static ProcessSettings defaults() {
-    return new ProcessSettings(
-        null, null, false, null, false, Duration.ofSeconds(5), false, List.of(), List.of());
-  }
 }

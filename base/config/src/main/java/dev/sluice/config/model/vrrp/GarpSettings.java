@@ -20,11 +20,4 @@ public record GarpSettings(
     int refreshRepeat,
     Duration lowerPrioDelay,
     int lowerPrioRepeat,
-    Duration interval) {
-
-  /** keepalived's values where nothing is written. */
-  public static GarpSettings defaults() {
-    return new GarpSettings(
-        Duration.ofSeconds(5), 5, Duration.ZERO, 1, Duration.ofSeconds(5), 5, Duration.ZERO);
-  }
-}
+    Duration interval) {}

@@ -2,7 +2,6 @@ package dev.sluice.config.model.vrrp;
 
 import java.net.InetAddress;
 import java.time.Duration;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,27 +19,6 @@ public record VrrpDefs(
     boolean notifyPriorityChanges,
     Duration startupDelay,
     Duration delayAfterBoot) {
-
-  /** keepalived's values where nothing is written. */
-  public static VrrpDefs defaults() {
-    return new VrrpDefs(
-        new Adverts(
-            2,
-            InetAddress.ofLiteral("224.0.0.18"),
-            InetAddress.ofLiteral("ff02::12"),
-            false,
-            false,
-            false,
-            false,
-            false),
-        new Election(false, false, false, 3),
-        new Announcing(GarpSettings.defaults(), Duration.ZERO, 0, false),
-        new Interfaces("eth0", false, false, "vrrp", "vrrp", false),
-        new Firewall(null, null, List.of(), null, -1, false, false),
-        false,
-        Duration.ZERO,
-        Duration.ZERO);
-  }
 
   /** The content of adverts, their destination, and the conditions for accepting them. */
   public record Adverts(
@@ -84,15 +62,5 @@ public record VrrpDefs(
 
   /** Firewall rules for addresses that must not be accepted; null table: chosen when needed. */
   public record Firewall(
-      @Nullable String iptablesIn,
-      @Nullable String iptablesOut,
-      List<String> ipsets,
-      @Nullable String nftablesTable,
-      int nftablesPriority,
-      boolean nftablesByIndex,
-      boolean nftablesCounters) {
-    public Firewall {
-      ipsets = List.copyOf(ipsets);
-    }
-  }
+      @Nullable String nftablesTable, int nftablesPriority, boolean nftablesCounters) {}
 }

@@ -2,8 +2,8 @@ package dev.sluice.config.read.address;
 
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Args;
-import dev.sluice.config.table.ClosestWord;
 import dev.sluice.config.text.Word;
+import dev.sluice.linux.Suggestion;
 import org.jspecify.annotations.Nullable;
 
 /** {@code track_group NAME} on a static line. */
@@ -29,7 +29,7 @@ final class TrackGroups {
               "unknown-tracker",
               args.context().thereIsNo("track_group", word.text(), " above this line"),
               "it is ignored",
-              ClosestWord.of(word.text(), config.trackGroups.keySet())
+              Suggestion.inFile(word.text(), config.trackGroups.keySet())
                   .map(near -> "did you mean '" + near + "'?")
                   .orElse("define it before the line that names it"));
       return null;

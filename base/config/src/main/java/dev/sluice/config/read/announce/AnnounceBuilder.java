@@ -258,7 +258,7 @@ public final class AnnounceBuilder {
             "Seconds for which forwarding and quorum must be stable before an address is"
                 + " announced.");
     TABLE
-        .row("vip_lease", Types.integer(3, 3600), (b, v) -> b.lease = v.intValue())
+        .row("vip_lease", Types.longInteger(3, 3600), (b, v) -> b.lease = v.intValue())
         .absentIsError()
         .since("sluice")
         .standard("10")

@@ -151,7 +151,7 @@ public final class CheckSettings {
             String.valueOf(usualRetry(kind)),
             retryDelay == null ? "delay_loop" : String.valueOf(retryDelay.toSeconds()),
             "delay_loop");
-    ValueType<Integer> retry = Types.map(Types.integer(0, Integer.MAX_VALUE), Long::intValue);
+    ValueType<Integer> retry = Types.map(Types.longInteger(0, Integer.MAX_VALUE), Long::intValue);
     rows(table, CheckerBuilder::checkSettings, retry, usual);
     alpha(table, CheckerBuilder::checkSettings, "the real server's");
   }
@@ -185,13 +185,14 @@ public final class CheckSettings {
         .fromOutside()
         .meaning("The first check starts at a random time within this many seconds.");
     table
-        .row("rise", Types.integer(1, 1_000_000), (b, v) -> of.apply(b).rise = v.intValue())
+        .row("rise", Types.longInteger(1, 1_000_000), (b, v) -> of.apply(b).rise = v.intValue())
         .since("sluice")
         .standard("1")
         .fromOutside()
         .meaning("Consecutive successes that bring a server back up.");
     table
-        .row("fall", Types.integer(1, 1_000_000), (b, v) -> of.apply(b).retry = v.intValue() - 1)
+        .row(
+            "fall", Types.longInteger(1, 1_000_000), (b, v) -> of.apply(b).retry = v.intValue() - 1)
         .since("sluice")
         .fromOutside()
         .meaning("Consecutive failures that take a server down; equals retry + 1.");

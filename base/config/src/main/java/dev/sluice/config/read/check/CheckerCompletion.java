@@ -1,5 +1,7 @@
 package dev.sluice.config.read.check;
 
+import static dev.sluice.config.read.global.ProcessKeywords.CHECKER_LOG_ALL_FAILURES;
+
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.check.BfdCheck;
 import dev.sluice.config.model.check.Checker;
@@ -18,7 +20,6 @@ import dev.sluice.config.read.service.VirtualServerBuilder;
 import dev.sluice.config.read.service.VirtualServerGroups;
 import dev.sluice.config.read.track.BfdBuilder;
 import dev.sluice.config.read.track.TrackFileBuilder;
-import dev.sluice.config.table.ClosestWord;
 import dev.sluice.config.table.Context;
 import dev.sluice.config.table.ScriptCommand;
 import dev.sluice.config.text.Diagnostics;
@@ -26,6 +27,7 @@ import dev.sluice.config.text.TextSpan;
 import dev.sluice.config.text.Word;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Pcre2;
+import dev.sluice.linux.Suggestion;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -275,7 +277,7 @@ public final class CheckerCompletion {
         "unknown-tracker",
         context.thereIsNo(kind, name.text(), ""),
         "the check is left out",
-        ClosestWord.of(name.text(), known)
+        Suggestion.inFile(name.text(), known)
             .map(near -> "did you mean '" + near + "'?")
             .orElse("define it above"));
     return false;
@@ -293,7 +295,10 @@ public final class CheckerCompletion {
   private Checker.Pace pace(CheckerBuilder c, CheckSettings settings) {
     Checker.Pace pace =
         settings.pace(
-            c.kind, c.logAllFailures != null ? c.logAllFailures : config.global.logAllFailures);
+            c.kind,
+            c.logAllFailures != null
+                ? c.logAllFailures
+                : config.global.get(CHECKER_LOG_ALL_FAILURES));
     Checker.Pace before = lastPace;
     if (before != null && pace.equals(before)) {
       return before;

@@ -2,8 +2,8 @@ package dev.sluice.config.read.check;
 
 import dev.sluice.config.read.check.CheckerBuilder.Kind;
 import dev.sluice.config.read.service.RealServerBuilder;
+import dev.sluice.config.table.Action;
 import dev.sluice.config.table.Block;
-import dev.sluice.config.table.Keyword;
 import dev.sluice.config.table.Types;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,7 +20,7 @@ public final class CheckerTables {
   /** The rows of a real server. */
   public static void rows(Block<RealServerBuilder> table) {
     for (Kind kind : Kind.values()) {
-      Keyword<RealServerBuilder> row = row(table, kind, RealServerBuilder::add);
+      Action<RealServerBuilder> row = row(table, kind, RealServerBuilder::add);
       if (connects(kind)) {
         row.fromOutside();
       }
@@ -40,8 +40,8 @@ public final class CheckerTables {
     return kind != Kind.MISC && kind != Kind.FILE && kind != Kind.BFD;
   }
 
-  private static <B> Keyword<B> row(Block<B> table, Kind kind, BiConsumer<B, CheckerBuilder> add) {
-    Keyword<B> row =
+  private static <B> Action<B> row(Block<B> table, Kind kind, BiConsumer<B, CheckerBuilder> add) {
+    Action<B> row =
         table
             .block(
                 kind.keyword,
@@ -120,7 +120,7 @@ public final class CheckerTables {
         .fromOutside()
         .meaning("Address to connect to.");
     table
-        .row("connect_port", Types.integer(1, 65535), (b, v) -> b.connectPort = v.intValue())
+        .row("connect_port", Types.longInteger(1, 65535), (b, v) -> b.connectPort = v.intValue())
         .standard("the real server's")
         .fromOutside()
         .meaning("Port to connect to.");
@@ -130,7 +130,7 @@ public final class CheckerTables {
         .fromOutside()
         .meaning("Source address.");
     table
-        .row("bind_port", Types.integer(1, 65535), (b, v) -> b.bindPort = v.intValue())
+        .row("bind_port", Types.longInteger(1, 65535), (b, v) -> b.bindPort = v.intValue())
         .standard("the kernel's choice")
         .fromOutside()
         .meaning("Source port.");
@@ -141,7 +141,7 @@ public final class CheckerTables {
         .meaning("Interface to send from.");
     CheckSettings.connectTimeout(table, CheckerBuilder::checkSettings, "5");
     table
-        .row("fwmark", Types.integer(0, 0xffffffffL), (b, v) -> b.fwmark = v.intValue())
+        .row("fwmark", Types.longInteger(0, 0xffffffffL), (b, v) -> b.fwmark = v.intValue())
         .standard("0")
         .fromOutside()
         .meaning("Firewall mark of the check's packets.");

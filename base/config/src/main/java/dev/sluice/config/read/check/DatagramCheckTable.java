@@ -67,7 +67,7 @@ final class DatagramCheckTable {
     table
         .row(
             "min_reply_length",
-            Types.integer(0, 65535),
+            Types.longInteger(0, 65535),
             (b, v) -> b.details().minReplyLength = v.intValue())
         .standard("0")
         .fromOutside()
@@ -75,7 +75,7 @@ final class DatagramCheckTable {
     table
         .row(
             "max_reply_length",
-            Types.integer(0, 65535),
+            Types.longInteger(0, 65535),
             (b, v) -> b.details().maxReplyLength = v.intValue())
         .standard("255")
         .fromOutside()

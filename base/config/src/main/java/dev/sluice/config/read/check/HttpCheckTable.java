@@ -28,7 +28,7 @@ final class HttpCheckTable {
     table
         .row(
             "nb_get_retry",
-            Types.integer(0, Integer.MAX_VALUE),
+            Types.longInteger(0, Integer.MAX_VALUE),
             (b, v) -> b.checkSettings().retry = v.intValue())
         .deprecated("write retry")
         .fromOutside()
@@ -137,14 +137,14 @@ final class HttpCheckTable {
         .meaning("PCRE2 options: caseless, multiline, dotall …");
     URL.row(
             "regex_min_offset",
-            Types.integer(0, Integer.MAX_VALUE),
+            Types.longInteger(0, Integer.MAX_VALUE),
             (b, v) -> b.regexMinOffset = v.intValue())
         .standard("0")
         .fromOutside()
         .meaning("Earliest offset of the match, counted from the status line.");
     URL.row(
             "regex_max_offset",
-            Types.integer(1, Integer.MAX_VALUE),
+            Types.longInteger(1, Integer.MAX_VALUE),
             (b, v) -> b.regexMaxOffset = v.intValue())
         .standard("unlimited")
         .fromOutside()
@@ -216,7 +216,7 @@ final class HttpCheckTable {
             "The response must be JSON with this value at this path, as in"
                 + " $.checks[0].status UP.");
     table
-        .row("redirects", Types.integer(0, 20), (b, v) -> b.redirects = v.intValue())
+        .row("redirects", Types.longInteger(0, 20), (b, v) -> b.redirects = v.intValue())
         .since(OWN)
         .standard("0")
         .fromOutside()

@@ -1,6 +1,5 @@
 package dev.sluice.config.read.check;
 
-import dev.sluice.config.read.script.Scripts;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.Types;
 
@@ -27,10 +26,10 @@ final class LocalCheckTable {
     table
         .row(
             "user",
-            Types.orElse(Types.user(), Scripts.NO_USER),
+            Types.user(),
             (b, v) -> {
               b.details().miscUser = v;
-              b.details().userFaulty = v.equals(Scripts.NO_USER);
+              b.details().userFaulty = v.equals(Types.NO_USER);
             })
         .faultMeans("the check is skipped, so the real server is assumed to be up")
         .standard("script_user")

@@ -3,10 +3,10 @@ package dev.sluice.config.read.floating;
 import dev.sluice.config.model.address.FloatingAddress.ProviderKind;
 import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.read.ConfigurationBuilder;
+import dev.sluice.config.table.Action;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
-import dev.sluice.config.table.Keyword;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.table.ValueType;
 import dev.sluice.config.text.Word;
@@ -66,7 +66,7 @@ public final class FloatingTable {
   }
 
   /** A line whose wrong value spoils the block. */
-  private static <T> Keyword<FloatingBuilder> essential(
+  private static <T> Action<FloatingBuilder> essential(
       String keyword, ValueType<T> type, BiConsumer<FloatingBuilder, T> setter) {
     ValueType<Optional<T>> judged = Types.orElse(Types.map(type, Optional::of), Optional.empty());
     return TABLE

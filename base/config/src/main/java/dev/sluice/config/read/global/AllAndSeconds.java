@@ -8,7 +8,12 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code [all] SECONDS}, in either order: {@code garp_extra_if}. */
 public record AllAndSeconds(int least) implements ValueType<AllAndSeconds.Value> {
-  public record Value(boolean all, int seconds) {}
+  public record Value(boolean all, int seconds) {
+    @Override
+    public String toString() {
+      return (all ? "all " : "") + seconds;
+    }
+  }
 
   @Override
   public String syntax() {

@@ -15,7 +15,6 @@ public final class GarpBuilder {
   public @Nullable Integer refreshRepeat;
   public @Nullable Duration lowerPrioDelay;
   public @Nullable Integer lowerPrioRepeat;
-  @Nullable Duration interval;
 
   /** The effective settings, with {@code base} where nothing is written. */
   public GarpSettings resolve(GarpSettings base) {
@@ -32,6 +31,6 @@ public final class GarpBuilder {
         refreshRepeat != null ? refreshRepeat : base.refreshRepeat(),
         lowerPrioDelay != null ? lowerPrioDelay : lowDelay,
         lowerPrioRepeat != null ? lowerPrioRepeat : lowRepeat,
-        interval != null ? interval : base.interval());
+        base.interval());
   }
 }

@@ -1,5 +1,7 @@
 package dev.sluice.config.read.script;
 
+import static dev.sluice.config.read.global.ProcessKeywords.PROCESS_NAME;
+
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.KeepalivedCompat;
 import dev.sluice.config.LoadResult;

@@ -1,5 +1,9 @@
 package dev.sluice.config.read.script;
 
+import static dev.sluice.config.read.global.GlobalScriptKeywords.ENABLE_SCRIPT_SECURITY;
+import static dev.sluice.config.read.global.GlobalScriptKeywords.SCRIPT_USER;
+import static dev.sluice.config.read.global.ProcessKeywords.PROCESS_NAME;
+
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.FileFacts;
 import dev.sluice.config.LoadResult;
@@ -7,10 +11,11 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.script.Script;
 import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.config.model.service.ServerNotification;
-import dev.sluice.config.read.global.GlobalBuilder;
 import dev.sluice.config.read.track.ScriptBuilder;
 import dev.sluice.config.table.ScriptCommand;
 import dev.sluice.config.table.ShellSyntax;
+import dev.sluice.config.table.Types;
+import dev.sluice.config.table.Values;
 import dev.sluice.config.text.Diagnostics;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -64,12 +69,13 @@ public final class Scripts {
   /** As the kernel: more of them are a loop. */
   private static final int MOST_LINKS = 40;
 
-  /** Stands for a user that does not exist. */
-  public static final ScriptUser NO_USER = new ScriptUser("", null);
-
   private final ConfigEnvironment environment;
   private final Diagnostics diagnostics;
-  private final GlobalBuilder global;
+  private final boolean security;
+
+  /** Null: none is written. */
+  private final @Nullable ScriptUser scriptUser;
+
   private final Map<ScriptBuilder, Look> looks = new HashMap<>();
 
   /** The commands of events, each once. */
@@ -85,11 +91,12 @@ public final class Scripts {
   private boolean noUserTold;
   private boolean counting = true;
 
-  public Scripts(ConfigEnvironment environment, Diagnostics diagnostics, GlobalBuilder global) {
+  public Scripts(ConfigEnvironment environment, Diagnostics diagnostics, Values global) {
     this.environment = environment;
     this.diagnostics = diagnostics;
-    this.global = global;
-    this.processSearch = new ProcessSearchLint(environment, diagnostics, global.processName);
+    this.security = global.get(ENABLE_SCRIPT_SECURITY);
+    this.scriptUser = global.find(SCRIPT_USER);
+    this.processSearch = new ProcessSearchLint(environment, diagnostics, global.find(PROCESS_NAME));
   }
 
   /** A command that an event starts. Null: it cannot run, which is said. */
@@ -101,6 +108,12 @@ public final class Scripts {
       warnOfDefect(command, LoadResult.DEFECTIVE_NOTIFY_SCRIPT, "the script fails at each event");
     }
     return script;
+  }
+
+  /** A command of {@code global_defs}; see {@link #counting}. */
+  public @Nullable Script global(@Nullable ScriptCommand command, boolean counts) {
+    counting = counts;
+    return command == null ? null : notify(command);
   }
 
   /** What tells of a server or a service. One object for the many that say nothing. */
@@ -244,7 +257,7 @@ public final class Scripts {
 
   /** At the end of a load: commands are there, and script security is off. */
   public void judge() {
-    if (anyRuns && !global.enableScriptSecurity) {
+    if (anyRuns && !security) {
       diagnostics.add(
           dev.sluice.config.Diagnostic.Severity.WARNING,
           Diagnostics.Effect.SECURITY,
@@ -282,7 +295,7 @@ public final class Scripts {
 
   /** One message for all scripts: the defect is that the user is missing. */
   private void noUser(ScriptCommand command) {
-    if (noUserTold || global.scriptUserFaulty) {
+    if (noUserTold || Types.NO_USER.equals(scriptUser)) {
       return; // A script_user that does not exist has been reported.
     }
     noUserTold = true;
@@ -320,7 +333,7 @@ public final class Scripts {
     if (!facts.executable()) {
       return Look.of(Finding.NOT_EXECUTABLE);
     }
-    if (global.enableScriptSecurity && runsAsRoot(own)) {
+    if (security && runsAsRoot(own)) {
       String reason = unsafe(path);
       if (reason != null) {
         return new Look(Finding.UNSAFE, path, reason);
@@ -331,14 +344,12 @@ public final class Scripts {
 
   /** Script security never falls back to root, nor does a script_user that does not exist. */
   private boolean nobodyRunsIt() {
-    return global.scriptUserFaulty
-        || (global.enableScriptSecurity
-            && global.scriptUser == null
-            && !environment.userExists(DEFAULT_USER));
+    return Types.NO_USER.equals(scriptUser)
+        || (security && scriptUser == null && !environment.userExists(DEFAULT_USER));
   }
 
   private boolean runsAsRoot(@Nullable ScriptUser own) {
-    ScriptUser user = own != null ? own : global.scriptUser;
+    ScriptUser user = own != null ? own : scriptUser;
     if (user != null) {
       return user.user().equals("root");
     }

@@ -7,11 +7,11 @@ import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
-import dev.sluice.config.table.ClosestWord;
 import dev.sluice.config.table.Context;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.text.Word;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Suggestion;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -185,7 +185,7 @@ public final class ClientGroups {
                 "unknown-group",
                 context.thereIsNo(block, name.text(), ""),
                 "the line is ignored, and keeps no client out",
-                ClosestWord.of(name.text(), groups.keySet())
+                Suggestion.inFile(name.text(), groups.keySet())
                     .map(near -> "did you mean '" + near + "'?")
                     .orElse(block + " " + name.text() + " { ADDRESS }"));
       }

@@ -220,7 +220,7 @@ public final class ConnectionSyncBuilder {
         .meaning(
             "Another director; may be repeated. These lines replace the directors of a cluster block, so list those too.");
     TABLE
-        .row("port", Types.integer(1, 65535), (b, v) -> b.port = v.intValue())
+        .row("port", Types.longInteger(1, 65535), (b, v) -> b.port = v.intValue())
         .absentIsError()
         .since("sluice")
         .standard("8849")

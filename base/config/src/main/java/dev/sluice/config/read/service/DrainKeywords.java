@@ -9,7 +9,7 @@ final class DrainKeywords {
 
   static void rows(Block<VirtualServerBuilder> table) {
     table
-        .row("drain_idle", Types.integer(1, 2_678_400), (b, v) -> b.drainIdle = v.intValue())
+        .row("drain_idle", Types.longInteger(1, 2_678_400), (b, v) -> b.drainIdle = v.intValue())
         .since("sluice")
         .standard("60")
         .fromOutside()

@@ -6,9 +6,9 @@ import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.read.ConfigurationBuilder;
-import dev.sluice.config.table.ClosestWord;
 import dev.sluice.config.table.Context;
 import dev.sluice.config.text.Word;
+import dev.sluice.linux.Suggestion;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -35,7 +35,7 @@ final class FullNatCompletion {
                 "unknown-group",
                 context.thereIsNo("local_address_group", name.text(), ""),
                 "ignored",
-                ClosestWord.of(name.text(), config.localAddressGroups.keySet())
+                Suggestion.inFile(name.text(), config.localAddressGroups.keySet())
                     .map(near -> "did you mean '" + near + "'?")
                     .orElse("local_address ADDRESS"));
       }

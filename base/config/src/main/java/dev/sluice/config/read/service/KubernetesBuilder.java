@@ -10,13 +10,13 @@ import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
-import dev.sluice.config.table.ClosestWord;
 import dev.sluice.config.table.Context;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.table.ValueType;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.config.text.Word;
 import dev.sluice.linux.ObjectNames;
+import dev.sluice.linux.Suggestion;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -114,7 +114,7 @@ public final class KubernetesBuilder {
           context,
           carrier.at(),
           context.thereIsNo("vrrp_instance", carrier.text(), ""),
-          ClosestWord.of(carrier.text(), instances)
+          Suggestion.inFile(carrier.text(), instances)
               .map(near -> "did you mean '" + near + "'?")
               .orElse("carried_by INSTANCE, or carried_by announce"));
     }
@@ -392,7 +392,10 @@ public final class KubernetesBuilder {
         .standard("2")
         .meaning("Seconds between two health checks of a node or pod.");
     TABLE
-        .row("node_check_port", Types.integer(0, 65535), (b, v) -> b.nodeCheckPort = v.intValue())
+        .row(
+            "node_check_port",
+            Types.longInteger(0, 65535),
+            (b, v) -> b.nodeCheckPort = v.intValue())
         .absentIsError()
         .since("sluice")
         .standard("10256")

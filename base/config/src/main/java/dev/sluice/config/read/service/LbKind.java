@@ -3,11 +3,11 @@ package dev.sluice.config.read.service;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.table.Args;
-import dev.sluice.config.table.ClosestWord;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.table.ValueType;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.config.text.Word;
+import dev.sluice.linux.Suggestion;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +50,7 @@ final class LbKind implements ValueType<LbKind.Value> {
             word,
             "unknown-value",
             "unknown forwarding method '" + word.text() + "'",
-            ClosestWord.of(word.text(), NAMES)
+            Suggestion.inFile(word.text(), NAMES)
                 .map(near -> "did you mean '" + near + "'?")
                 .orElse("NAT, DR, FNAT or TUN, in upper case"));
         yield null;

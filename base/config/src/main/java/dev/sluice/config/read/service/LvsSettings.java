@@ -3,9 +3,9 @@ package dev.sluice.config.read.service;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Args;
-import dev.sluice.config.table.ClosestWord;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.text.Word;
+import dev.sluice.linux.Suggestion;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -129,7 +129,7 @@ final class LvsSettings {
         name,
         "unknown-setting",
         "'" + name.text() + "' is not a setting of the forwarding plane",
-        ClosestWord.of(
+        Suggestion.inFile(
                 name.text(),
                 Stream.concat(KNOWN.stream().map(Known::name), Stream.of(NATIVE_XDP)).toList())
             .map(near -> "did you mean '" + near + "'?")

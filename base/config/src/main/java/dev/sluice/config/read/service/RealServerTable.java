@@ -19,7 +19,7 @@ final class RealServerTable {
         .meaning(
             "Shown beside its address, and accepted in its place. A name selects all servers that have it.");
     TABLE
-        .row("weight", Types.integer(0, Integer.MAX_VALUE), (b, v) -> b.weight = v.intValue())
+        .row("weight", Types.longInteger(0, Integer.MAX_VALUE), (b, v) -> b.weight = v.intValue())
         .standard("1")
         .fromOutside()
         .meaning("Its share of new connections; 0: none.");
@@ -43,7 +43,7 @@ final class RealServerTable {
     TABLE
         .row(
             "uthreshold",
-            Types.integer(0, Integer.MAX_VALUE),
+            Types.longInteger(0, Integer.MAX_VALUE),
             (b, v) -> b.details().upperThreshold = v)
         .standard("0")
         .fromOutside()
@@ -52,7 +52,7 @@ final class RealServerTable {
     TABLE
         .row(
             "lthreshold",
-            Types.integer(0, Integer.MAX_VALUE),
+            Types.longInteger(0, Integer.MAX_VALUE),
             (b, v) -> b.details().lowerThreshold = v)
         .standard("0")
         .fromOutside()

@@ -1,7 +1,10 @@
 package dev.sluice.config.read.service;
 
+import static dev.sluice.config.read.global.GlobalLvsKeywords.LVS_PLANE;
+
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.PlaneWish;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.global.Cluster.Director;
 import dev.sluice.config.model.service.LvsSetting;
@@ -84,7 +87,7 @@ public record SiteDefaults(
             otherSites.stream().flatMap(name -> networks.of(name).stream()).toList(),
             networks.overlap(),
             announced,
-            config.global.wantsIpvs());
+            config.global.get(LVS_PLANE) == PlaneWish.IPVS);
     if (!announced.isEmpty()) {
       addSettings(config, text);
     }

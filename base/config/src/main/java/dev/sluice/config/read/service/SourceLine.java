@@ -107,7 +107,7 @@ final class SourceLine {
   private static @Nullable Long port(Args args, long absent) {
     Word next = args.peek();
     return next != null && Types.isNumber(next.text())
-        ? Types.integer(1, 65535).read(args)
+        ? Types.longInteger(1, 65535).read(args)
         : Long.valueOf(absent);
   }
 

@@ -44,7 +44,7 @@ final class SynProxies {
   private static final class When implements ValueType<SynProxy> {
     private static final ValueType<SynProxy> WORD =
         Types.oneOf(Map.of("off", SynProxy.OFF, "on", SynProxy.ON, "auto", SynProxy.auto(1000)));
-    private static final ValueType<Long> RATE = Types.integer(1, Integer.MAX_VALUE);
+    private static final ValueType<Long> RATE = Types.longInteger(1, Integer.MAX_VALUE);
 
     @Override
     public String syntax() {

@@ -1,5 +1,8 @@
 package dev.sluice.config.read.service;
 
+import static dev.sluice.config.read.global.MailKeywords.SMTP_ALERT_CHECKER;
+import static dev.sluice.config.read.global.ProcessKeywords.CHECKER_LOG_ALL_FAILURES;
+
 import dev.sluice.config.model.check.ClientCertificate;
 import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.service.VirtualServer;
@@ -40,8 +43,8 @@ public final class UnchangedServices implements UnchangedBlocks<VirtualServerBui
       return new Defaults(
           config.cluster != null,
           ServiceDefaults.setsExpireNodest(config),
-          config.global.checkerAlerts(),
-          config.global.logAllFailures,
+          config.global.get(SMTP_ALERT_CHECKER),
+          config.global.get(CHECKER_LOG_ALL_FAILURES),
           config.certificate,
           config.site,
           config.siteDefaults);

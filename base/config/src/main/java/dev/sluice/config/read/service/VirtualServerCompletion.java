@@ -1,5 +1,7 @@
 package dev.sluice.config.read.service;
 
+import static dev.sluice.config.read.global.MailKeywords.SMTP_ALERT_CHECKER;
+
 import dev.sluice.config.model.forwarding.ConnectionLimits;
 import dev.sluice.config.model.forwarding.Forwarding;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
@@ -16,11 +18,11 @@ import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.address.LinkLocalLint;
 import dev.sluice.config.read.check.CheckSettings;
 import dev.sluice.config.read.script.Scripts;
-import dev.sluice.config.table.ClosestWord;
 import dev.sluice.config.table.Context;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Suggestion;
 import java.math.BigInteger;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -110,7 +112,7 @@ public final class VirtualServerCompletion {
         "unknown-group",
         context.thereIsNo("virtual_server_group", name, ""),
         "the service selects nothing",
-        ClosestWord.of(name, config.serverGroups.keySet())
+        Suggestion.inFile(name, config.serverGroups.keySet())
             .map(near -> "did you mean '" + near + "'?")
             .orElse(""));
     return false;
@@ -263,7 +265,7 @@ public final class VirtualServerCompletion {
           "a group and a virtual_server for each IP version");
     }
     loopback(b);
-    boolean alerts = b.smtpAlert != null ? b.smtpAlert : config.global.checkerAlerts();
+    boolean alerts = b.smtpAlert != null ? b.smtpAlert : config.global.get(SMTP_ALERT_CHECKER);
     List<ServerSource> sources = new ArrayList<>();
     List<RealServer> reals = servers.complete(b, front, alerts, sources);
     quorum(b, reals, !sources.isEmpty());

@@ -4,10 +4,10 @@ import dev.sluice.config.model.forwarding.ConnectionLimits;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.ServerSource;
 import dev.sluice.config.read.check.CheckSettings;
+import dev.sluice.config.table.Action;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
-import dev.sluice.config.table.Keyword;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.table.ValueType;
 import dev.sluice.config.text.Word;
@@ -152,7 +152,8 @@ public final class VirtualServerTable {
         .row(
             "persistence_timeout",
             Types.optional(
-                Types.map(Types.integer(1, 2_678_400), Duration::ofSeconds), Duration.ofMinutes(6)),
+                Types.map(Types.longInteger(1, 2_678_400), Duration::ofSeconds),
+                Duration.ofMinutes(6)),
             (b, v) -> b.persistenceTimeout = v)
         .standard("off")
         .fromOutside()
@@ -281,7 +282,7 @@ public final class VirtualServerTable {
     TABLE
         .rowAt(
             "quorum",
-            Types.integer(1, Integer.MAX_VALUE),
+            Types.longInteger(1, Integer.MAX_VALUE),
             (b, v, a) -> {
               b.quorum = v.intValue();
               b.quorumAt = a.line();
@@ -292,7 +293,7 @@ public final class VirtualServerTable {
     TABLE
         .row(
             "hysteresis",
-            Types.integer(0, Integer.MAX_VALUE),
+            Types.longInteger(0, Integer.MAX_VALUE),
             (b, v) -> b.hysteresis = v.intValue())
         .standard("0")
         .fromOutside()
@@ -370,7 +371,7 @@ public final class VirtualServerTable {
 
   private static void defaults() {
     TABLE
-        .row("weight", Types.integer(1, Integer.MAX_VALUE), (b, v) -> b.weight = v.intValue())
+        .row("weight", Types.longInteger(1, Integer.MAX_VALUE), (b, v) -> b.weight = v.intValue())
         .standard("1")
         .fromOutside()
         .meaning("Weight of real servers that have none of their own.");
@@ -452,7 +453,7 @@ public final class VirtualServerTable {
             "TCP: a failed handshake goes to another server and triggers the checks. A server"
                 + " that fails them is paused until their verdict. Not with lb_algo fo.");
     TABLE
-        .row("passive_check", Types.integer(0, 1_000_000), (b, v) -> b.passive = v.intValue())
+        .row("passive_check", Types.longInteger(0, 1_000_000), (b, v) -> b.passive = v.intValue())
         .since("sluice")
         .standard("0")
         .fromOutside()
@@ -496,7 +497,7 @@ public final class VirtualServerTable {
     TABLE
         .row(
             "max_new_connections",
-            Types.integer(1, Integer.MAX_VALUE),
+            Types.longInteger(1, Integer.MAX_VALUE),
             (b, v) -> b.newConnections = v.intValue())
         .since("sluice")
         .standard("no limit")
@@ -522,10 +523,11 @@ public final class VirtualServerTable {
     ClientGroups.rows(TABLE);
   }
 
-  private static Keyword<VirtualServerBuilder> timeout(
+  private static Action<VirtualServerBuilder> timeout(
       String keyword, String what, java.util.function.ObjIntConsumer<VirtualServerBuilder> set) {
     return TABLE
-        .row(keyword, Types.integer(1, LvsSettings.MONTH), (b, v) -> set.accept(b, v.intValue()))
+        .row(
+            keyword, Types.longInteger(1, LvsSettings.MONTH), (b, v) -> set.accept(b, v.intValue()))
         .since("sluice")
         .standard("lvs_settings' " + keyword)
         .fromOutside()

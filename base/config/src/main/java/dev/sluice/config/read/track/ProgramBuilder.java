@@ -152,7 +152,7 @@ public final class ProgramBuilder {
 
   static {
     TABLE
-        .rowAt("port", Types.integer(1, 65535), ProgramBuilder::ports)
+        .rowAt("port", Types.longInteger(1, 65535), ProgramBuilder::ports)
         .since("sluice")
         .meaning(
             "Its ports, one or more. Required. If the block has no check, each gets a TCP_CHECK"

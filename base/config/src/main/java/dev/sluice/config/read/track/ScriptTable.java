@@ -1,6 +1,5 @@
 package dev.sluice.config.read.track;
 
-import dev.sluice.config.read.script.Scripts;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.Types;
 import java.time.Duration;
@@ -39,20 +38,20 @@ final class ScriptTable {
             "Added to the priority on success (positive) or on failure (negative); 0: failure is a"
                 + " FAULT.");
     TABLE
-        .row("rise", Types.integer(1, Integer.MAX_VALUE), (b, v) -> b.rise = v.intValue())
+        .row("rise", Types.longInteger(1, Integer.MAX_VALUE), (b, v) -> b.rise = v.intValue())
         .standard("1")
         .meaning("Consecutive successes until it is up.");
     TABLE
-        .row("fall", Types.integer(1, Integer.MAX_VALUE), (b, v) -> b.fall = v.intValue())
+        .row("fall", Types.longInteger(1, Integer.MAX_VALUE), (b, v) -> b.fall = v.intValue())
         .standard("1")
         .meaning("Consecutive failures until it is down.");
     TABLE
         .row(
             "user",
-            Types.orElse(Types.user(), Scripts.NO_USER),
+            Types.user(),
             (b, v) -> {
               b.user = v;
-              b.userFaulty = v.equals(Scripts.NO_USER);
+              b.userFaulty = v.equals(Types.NO_USER);
             })
         .faultMeans("the vrrp_script is left out, and nothing tracks it")
         .standard("script_user")

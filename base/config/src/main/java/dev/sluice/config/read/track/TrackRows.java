@@ -3,7 +3,7 @@ package dev.sluice.config.read.track;
 import dev.sluice.config.read.address.InterfaceNames;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
-import dev.sluice.config.table.ClosestWord;
+import dev.sluice.linux.Suggestion;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
@@ -138,7 +138,7 @@ public final class TrackRows {
               "ignored",
               args.context().leftOut(kind, name)
                   ? "fix that block"
-                  : ClosestWord.of(name, defined)
+                  : Suggestion.inFile(name, defined)
                       .map(near -> "did you mean '" + near + "'?")
                       .orElse("a tracker must be defined before the block that names it"));
       return null;

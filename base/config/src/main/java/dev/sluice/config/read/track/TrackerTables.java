@@ -84,11 +84,11 @@ final class TrackerTables {
         .standard("0")
         .meaning("Added to the priority; 0: a FAULT.");
     PROCESS
-        .row("quorum", Types.integer(1, 65535), (b, v) -> b.quorum = v.intValue())
+        .row("quorum", Types.longInteger(1, 65535), (b, v) -> b.quorum = v.intValue())
         .standard("1")
         .meaning("The minimum number of processes.");
     PROCESS
-        .row("quorum_max", Types.integer(0, 65535), (b, v) -> b.quorumMax = v.intValue())
+        .row("quorum_max", Types.longInteger(0, 65535), (b, v) -> b.quorumMax = v.intValue())
         .standard("unlimited")
         .meaning("The maximum number of processes.");
     PROCESS
@@ -133,16 +133,16 @@ final class TrackerTables {
     BFD.row("idle_tx", Types.milliseconds(1000, 4294967), (b, v) -> b.idleTx = v)
         .standard("1000")
         .meaning("Milliseconds between packets while the session is not up.");
-    BFD.row("multiplier", Types.integer(1, 255), (b, v) -> b.multiplier = v.intValue())
+    BFD.row("multiplier", Types.longInteger(1, 255), (b, v) -> b.multiplier = v.intValue())
         .standard("5")
         .meaning("Missed packets after which the session is down.");
     BFD.flag("passive", b -> b.passive = true)
         .meaning("Wait for the neighbour to start the session.");
-    BFD.row("ttl", Types.integer(1, 255), (b, v) -> b.ttl = v.intValue())
+    BFD.row("ttl", Types.longInteger(1, 255), (b, v) -> b.ttl = v.intValue())
         .alias("hoplimit")
         .standard("255")
         .meaning("TTL of sent packets.");
-    BFD.row("max_hops", Types.integer(-1, 255), (b, v) -> b.maxHops = v.intValue())
+    BFD.row("max_hops", Types.longInteger(-1, 255), (b, v) -> b.maxHops = v.intValue())
         .standard("0")
         .meaning("Hops that a packet may have taken; 255: not checked.");
     BFD.row("multihop", Types.optionalBool(), (b, v) -> b.multihop = v)

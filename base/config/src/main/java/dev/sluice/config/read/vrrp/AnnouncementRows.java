@@ -1,8 +1,11 @@
 package dev.sluice.config.read.vrrp;
 
+import static dev.sluice.config.read.global.GlobalGarpKeywords.VRRP_GARP_EXTRA_IF;
+
 import dev.sluice.config.read.global.AllAndSeconds;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.Types;
+import dev.sluice.config.table.Values;
 
 /**
  * The keywords of {@code vrrp_instance} for gratuitous ARP, and for how long addresses are kept.
@@ -40,7 +43,7 @@ final class AnnouncementRows {
     table
         .row(
             "garp_lower_prio_repeat",
-            Types.integer(0, Integer.MAX_VALUE),
+            Types.longInteger(0, Integer.MAX_VALUE),
             (b, v) -> b.garp.lowerPrioRepeat = v.intValue())
         .standard("vrrp_garp_lower_prio_repeat")
         .meaning("Packets at once after an advert of lower priority.");
@@ -50,7 +53,12 @@ final class AnnouncementRows {
             new AllAndSeconds(0),
             (b, v) -> {
               b.garpExtra = v.seconds();
-              b.trackers.config.global.garpExtraAll |= v.all();
+              if (v.all()) {
+                Values global = b.trackers.config.global;
+                global.set(
+                    VRRP_GARP_EXTRA_IF,
+                    new AllAndSeconds.Value(true, global.get(VRRP_GARP_EXTRA_IF).seconds()));
+              }
             })
         .old("vmac_garp_intvl")
         .standard("vrrp_garp_extra_if")
@@ -58,7 +66,7 @@ final class AnnouncementRows {
             "Interval in seconds of gratuitous ARP for addresses on VMACs without adverts;"
                 + " all: on every VMAC of the daemon.");
     table
-        .row("vip_lease", Types.integer(0, 86400), (b, v) -> b.vipLease = v.intValue())
+        .row("vip_lease", Types.longInteger(0, 86400), (b, v) -> b.vipLease = v.intValue())
         .since("sluice")
         .standard("the global vip_lease")
         .meaning(

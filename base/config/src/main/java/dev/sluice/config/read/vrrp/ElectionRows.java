@@ -33,14 +33,14 @@ final class ElectionRows {
     table
         .row(
             "down_timer_adverts",
-            Types.integer(1, 100),
+            Types.longInteger(1, 100),
             (b, v) -> b.downTimerAdverts = v.intValue())
         .standard("vrrp_down_timer_adverts")
         .meaning("Missed adverts after which the MASTER is declared down.");
     table
         .rowAt(
             "timer_expired_backup",
-            Types.optional(Types.integer(1, 254), 254L),
+            Types.optional(Types.longInteger(1, 254), 254L),
             (b, v, a) -> {
               b.timerExpired = v.intValue();
               b.timerExpiredAt = a.line();

@@ -82,7 +82,7 @@ final class HmacBuilder {
         .rowAt(
             "key",
             Types.samples(
-                Types.integer(1, 255),
+                Types.longInteger(1, 255),
                 List.of("1 0123456789abcdef0123456789abcdef"),
                 List.of("0 0123456789abcdef0123456789abcdef", "1 short", "1 hex:00")),
             HmacBuilder::key)
@@ -90,10 +90,13 @@ final class HmacBuilder {
         .meaning(
             "ID MATERIAL: plain text, hex:… or file:PATH, 32 to 64 bytes; several for rotation.");
     TABLE
-        .row("active_key", Types.integer(1, 255), (b, v) -> b.activeKey = v.intValue())
+        .row("active_key", Types.longInteger(1, 255), (b, v) -> b.activeKey = v.intValue())
         .meaning("The key used for sending.");
     TABLE
-        .row("time_window", Types.integer(1, 300), (b, v) -> b.timeWindow = Duration.ofSeconds(v))
+        .row(
+            "time_window",
+            Types.longInteger(1, 300),
+            (b, v) -> b.timeWindow = Duration.ofSeconds(v))
         .standard("3 × advert_int, at least 5,")
         .meaning("Allowed clock difference, in seconds.");
     TABLE

@@ -1,5 +1,22 @@
 package dev.sluice.config.read.vrrp;
 
+import static dev.sluice.config.read.global.BufferKeywords.VRRP_RX_BUFS_POLICY;
+import static dev.sluice.config.read.global.GlobalGarpKeywords.VRRP_GARP_EXTRA_IF;
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.GLOBAL_V3_CHECKSUM_AS_V2;
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.GLOBAL_VIP_LEASE;
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_CHECK_UNICAST_SRC;
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_DOWN_TIMER_ADVERTS;
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_HIGHER_PRIO_SEND_ADVERT;
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_LOWER_PRIO_NO_ADVERT;
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_MCAST_GROUP4;
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_MCAST_GROUP6;
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_NOTIFY_PRIORITY_CHANGES;
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_OWNER_IGNORE_ADVERTS;
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_SKIP_CHECK_ADV_ADDR;
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_STRICT;
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_VERSION;
+import static dev.sluice.config.read.global.MailKeywords.SMTP_ALERT_VRRP;
+
 import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.model.track.TrackedInterface;
 import dev.sluice.config.model.track.TrackedScript;
@@ -12,10 +29,11 @@ import dev.sluice.config.model.vrrp.VirtualMac;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.announce.AnnounceBuilder;
-import dev.sluice.config.read.global.GlobalBuilder;
+import dev.sluice.config.read.global.GlobalGarpKeywords;
 import dev.sluice.config.read.script.Scripts;
 import dev.sluice.config.read.track.TrackerCompletion;
 import dev.sluice.config.table.Context;
+import dev.sluice.config.table.Values;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.config.text.Word;
@@ -39,7 +57,7 @@ final class InstanceCompletion {
 
   private final Context context;
   private final Diagnostics diagnostics;
-  private final GlobalBuilder global;
+  private final Values global;
   private final @Nullable AnnounceBuilder announce;
   private final Scripts scripts;
   private final TrackerCompletion trackers;
@@ -76,7 +94,7 @@ final class InstanceCompletion {
       return null;
     }
     (b.addresses.isEmpty() ? b.addresses : b.excluded).addAll(b.disputed);
-    boolean strict = b.strict != null ? b.strict : global.strict;
+    boolean strict = b.strict != null ? b.strict : global.get(VRRP_STRICT);
     boolean ipv6 = b.ipv6();
     int version = version(b, strict, ipv6);
     if (!requirements.met(b, strict, ipv6, version)) {
@@ -101,7 +119,8 @@ final class InstanceCompletion {
     fit(b, addresses, excluded, ipv6, version, authentication);
     boolean nopreempt = nopreempt(b, master, priority);
     Duration delay = preemptDelay(b, master, nopreempt, strict);
-    int adverts = b.downTimerAdverts != null ? b.downTimerAdverts : global.downTimerAdverts;
+    int adverts =
+        b.downTimerAdverts != null ? b.downTimerAdverts : global.get(VRRP_DOWN_TIMER_ADVERTS);
     if (strict && adverts != 3) {
       corrected(
           b.at,
@@ -162,7 +181,7 @@ final class InstanceCompletion {
         peers,
         b.unicastSource,
         b.unicastTtl,
-        b.checkUnicastSource != null ? b.checkUnicastSource : global.checkUnicastSource,
+        b.checkUnicastSource != null ? b.checkUnicastSource : global.get(VRRP_CHECK_UNICAST_SRC),
         b.unicastFaultNoPeer,
         b.trackSource && (b.unicastSource != null || b.multicastSource != null));
   }
@@ -174,12 +193,12 @@ final class InstanceCompletion {
         version,
         authentication,
         authentications.hmac(b, strict),
-        !(b.checksumAsV2 != null ? b.checksumAsV2 : global.checksumAsV2),
+        !(b.checksumAsV2 != null ? b.checksumAsV2 : global.get(GLOBAL_V3_CHECKSUM_AS_V2)),
         b.oldChecksum,
         b.neverOldChecksum,
-        b.skipCheckAdvAddr != null ? b.skipCheckAdvAddr : global.skipCheckAdvAddr,
+        b.skipCheckAdvAddr != null ? b.skipCheckAdvAddr : global.get(VRRP_SKIP_CHECK_ADV_ADDR),
         ownerIgnores,
-        b.receiveBuffer > 0 ? b.receiveBuffer : policyBytes(global.rxPolicy));
+        b.receiveBuffer > 0 ? b.receiveBuffer : policyBytes(global.find(VRRP_RX_BUFS_POLICY)));
   }
 
   private VrrpInstance.Election election(
@@ -189,11 +208,14 @@ final class InstanceCompletion {
         priority,
         !nopreempt,
         b.nopreemptStrict,
-        strict || (b.lowerPrioNoAdvert != null ? b.lowerPrioNoAdvert : global.lowerPrioNoAdvert),
+        strict
+            || (b.lowerPrioNoAdvert != null
+                ? b.lowerPrioNoAdvert
+                : global.get(VRRP_LOWER_PRIO_NO_ADVERT)),
         !strict
             && (b.higherPrioSendAdvert != null
                 ? b.higherPrioSendAdvert
-                : global.higherPrioSendAdvert),
+                : global.get(VRRP_HIGHER_PRIO_SEND_ADVERT)),
         strict,
         Boolean.TRUE.equals(b.trackQuorum));
   }
@@ -211,9 +233,9 @@ final class InstanceCompletion {
         b.routes,
         b.rules,
         accept,
-        b.vipLease != null ? b.vipLease : global.vipLease,
+        b.vipLease != null ? b.vipLease : global.get(GLOBAL_VIP_LEASE),
         garp(b, strict),
-        b.garpExtra != null ? b.garpExtra : global.garpExtraInterface);
+        b.garpExtra != null ? b.garpExtra : global.get(VRRP_GARP_EXTRA_IF).seconds());
   }
 
   private Notification notification(InstanceBuilder b) {
@@ -221,8 +243,8 @@ final class InstanceCompletion {
         b.notify.build(scripts),
         b.notifyPriorityChanges != null
             ? b.notifyPriorityChanges
-            : groupNotifies(b.name, global.notifyPriorityChanges),
-        b.smtpAlert != null ? b.smtpAlert : global.vrrpAlerts());
+            : groupNotifies(b.name, global.get(VRRP_NOTIFY_PRIORITY_CHANGES)),
+        b.smtpAlert != null ? b.smtpAlert : global.get(SMTP_ALERT_VRRP));
   }
 
   private boolean groupNotifies(String instance, boolean fallback) {
@@ -239,7 +261,7 @@ final class InstanceCompletion {
 
   private int version(InstanceBuilder b, boolean strict, boolean ipv6) {
     if (b.version == null) {
-      return ipv6 ? 3 : global.version;
+      return ipv6 ? 3 : global.get(VRRP_VERSION);
     }
     if (ipv6 && b.version == 2 && strict) {
       corrected(b.at, "strict", "IPv6 needs version 3 in strict mode", "3 is used");
@@ -390,7 +412,7 @@ final class InstanceCompletion {
 
   private boolean ownerIgnoresAdverts(InstanceBuilder b, boolean strict, int priority) {
     if (b.ownerIgnoreAdverts == null) {
-      return priority == 255 && (strict || global.ownerIgnoreAdverts);
+      return priority == 255 && (strict || global.get(VRRP_OWNER_IGNORE_ADVERTS));
     }
     if (b.ownerIgnoreAdverts && priority != 255) {
       corrected(
@@ -495,7 +517,7 @@ final class InstanceCompletion {
   }
 
   private InetAddress group(InstanceBuilder b, boolean ipv6, boolean unicast) {
-    InetAddress standard = ipv6 ? global.group6 : global.group4;
+    InetAddress standard = ipv6 ? global.get(VRRP_MCAST_GROUP6) : global.get(VRRP_MCAST_GROUP4);
     if (b.multicastGroup == null) {
       return standard;
     }
@@ -519,7 +541,7 @@ final class InstanceCompletion {
   }
 
   private GarpSettings garp(InstanceBuilder b, boolean strict) {
-    GarpSettings settings = b.garp.resolve(global.garp());
+    GarpSettings settings = b.garp.resolve(GlobalGarpKeywords.garp(global));
     if (!strict) {
       return settings;
     }

@@ -1,12 +1,17 @@
 package dev.sluice.config.read.vrrp;
 
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_MCAST_GROUP4;
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_MCAST_GROUP6;
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_STRICT;
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_VERSION;
+
 import dev.sluice.config.OwnAddress;
 import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.cluster.Member;
-import dev.sluice.config.read.global.GlobalBuilder;
 import dev.sluice.config.table.Context;
+import dev.sluice.config.table.Values;
 import dev.sluice.config.text.Word;
 import dev.sluice.linux.Addresses;
 import java.math.BigInteger;
@@ -40,7 +45,7 @@ public final class InstanceDefaults {
 
   private final Member member;
   private final List<SyncGroupBuilder> groups;
-  private final GlobalBuilder global;
+  private final Values global;
   private final Context context;
 
   public InstanceDefaults(Member member, ConfigurationBuilder config, Context context) {
@@ -116,8 +121,8 @@ public final class InstanceDefaults {
         || b.ipv6() != (member.address() instanceof Inet6Address)
         || b.multicastGroup != null
         || b.multicastSource != null
-        || (b.ipv6() ? global.group6Written : global.group4Written)
-        || (b.strict != null ? b.strict : global.strict)
+        || (b.ipv6() ? global.has(VRRP_MCAST_GROUP6) : global.has(VRRP_MCAST_GROUP4))
+        || (b.strict != null ? b.strict : global.get(VRRP_STRICT))
         || ((b.vmac != null || b.ipvlan != null) && !b.transmitOnBase);
   }
 
@@ -186,12 +191,12 @@ public final class InstanceDefaults {
             || b.addresses.isEmpty()
             || (b.advertInterval != null && b.advertInterval.compareTo(LONGEST_V3_INTERVAL) > 0);
     if (b.version == null
-        && !global.versionWritten
+        && !global.has(VRRP_VERSION)
         && !needsVersion2
         && context.useDefault(b, "version", 3)) {
       b.version = 3;
     }
-    int version = b.version != null ? b.version : b.ipv6() ? 3 : global.version;
+    int version = b.version != null ? b.version : b.ipv6() ? 3 : global.get(VRRP_VERSION);
     if (version == 3
         && b.advertInterval == null
         && context.useDefault(b, "advert_int", ADVERT_INTERVAL.toMillis() / 1000.0)) {

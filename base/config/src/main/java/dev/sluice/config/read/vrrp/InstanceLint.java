@@ -1,10 +1,13 @@
 package dev.sluice.config.read.vrrp;
 
+import static dev.sluice.config.read.global.GlobalLvsKeywords.LVS_SYNC_DAEMON;
+
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.read.ConfigurationBuilder;
+import dev.sluice.config.read.global.GlobalLvsKeywords;
 import dev.sluice.config.table.Context;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.config.text.TextSpan;
@@ -72,7 +75,8 @@ final class InstanceLint {
   }
 
   private void syncDaemon() {
-    Word instance = config.global.syncDaemonFollows;
+    GlobalLvsKeywords.SyncLine line = config.global.find(LVS_SYNC_DAEMON);
+    Word instance = line == null ? null : line.instance();
     if (instance != null && !config.instances.containsKey(instance.text())) {
       diagnostics.lint(
           instance.at(),
@@ -83,7 +87,7 @@ final class InstanceLint {
     }
     GlobalDefs.SyncDaemon daemon = configuration.global().lvs().syncDaemon();
     if (daemon != null) {
-      trust(config.global.syncDaemonAt, daemon.interfaceName(), daemon.group());
+      trust(config.global.lineAt(LVS_SYNC_DAEMON), daemon.interfaceName(), daemon.group());
       return;
     }
     for (VrrpInstance each : configuration.vrrpInstances()) {

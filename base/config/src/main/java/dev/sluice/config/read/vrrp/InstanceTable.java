@@ -39,7 +39,7 @@ final class InstanceTable {
     TABLE
         .rowAt(
             "virtual_router_id",
-            Types.orElse(Types.exactly(1, 255), 0L),
+            Types.orElse(Types.map(Types.exactly(1, 255), Integer::longValue), 0L),
             (b, v, a) -> {
               if (v == 0) {
                 b.virtualRouterIdFaulty = true;
@@ -74,7 +74,7 @@ final class InstanceTable {
         .row(
             "priority",
             // A faulty one is none: state MASTER without a priority is the owner.
-            Types.orElse(Types.exactly(1, 255), 100L),
+            Types.orElse(Types.map(Types.exactly(1, 255), Integer::longValue), 100L),
             (b, v) -> {
               b.priorityWritten = true;
               b.priority = v.intValue();
@@ -92,7 +92,7 @@ final class InstanceTable {
         .standard("1")
         .meaning("Seconds between two adverts: whole ones with version 2, steps of 0.01 with 3.");
     TABLE
-        .rowAt("version", Types.integer(2, 3), InstanceTable::version)
+        .rowAt("version", Types.longInteger(2, 3), InstanceTable::version)
         .standard("vrrp_version")
         .meaning("VRRP version.");
     TABLE
@@ -214,12 +214,12 @@ final class InstanceTable {
     TABLE
         .row(
             "kernel_rx_buf_size",
-            Types.integer(0, Integer.MAX_VALUE),
+            Types.longInteger(0, Integer.MAX_VALUE),
             (b, v) -> b.receiveBuffer = v)
         .standard("the kernel's")
         .meaning("Receive buffer of the socket, in bytes.");
     TABLE
-        .row("debug", Types.integer(0, 4), (b, v) -> {})
+        .row("debug", Types.longInteger(0, 4), (b, v) -> {})
         .noEffect()
         .standard("0")
         .meaning("Without effect.");
@@ -238,7 +238,7 @@ final class InstanceTable {
 
   /** Whether no_accept, which strict mode implies, is without effect. */
   static boolean noAcceptIsNotBuilt() {
-    Keyword<InstanceBuilder> row = TABLE.find("no_accept");
+    Keyword<?> row = TABLE.find("no_accept");
     return row != null && row.built() == Keyword.Built.UNSUPPORTED;
   }
 

@@ -65,7 +65,7 @@ final class UnicastRows {
     table
         .rowAt(
             "unicast_ttl",
-            Types.integer(0, 255),
+            Types.longInteger(0, 255),
             (b, v, a) -> {
               b.unicastTtl = v.intValue();
               b.unicastAt = a.at();

@@ -1,18 +1,23 @@
 package dev.sluice.config.read.vrrp;
 
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.DYNAMIC_INTERFACES;
+import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_NOTIFY_PRIORITY_CHANGES;
+import static dev.sluice.config.read.global.MailKeywords.SMTP_ALERT_VRRP;
+
 import dev.sluice.config.model.script.Script;
 import dev.sluice.config.model.track.VrrpScript;
 import dev.sluice.config.model.vrrp.Notification;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.config.read.ConfigurationBuilder;
-import dev.sluice.config.read.global.GlobalBuilder;
 import dev.sluice.config.read.script.Scripts;
 import dev.sluice.config.read.track.ScriptBuilder;
 import dev.sluice.config.read.track.TrackerCompletion;
 import dev.sluice.config.table.Context;
+import dev.sluice.config.table.Values;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.config.text.Word;
+import dev.sluice.linux.Suggestion;
 import java.net.Inet4Address;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,7 +34,7 @@ public final class VrrpCompletion {
   private final ConfigurationBuilder config;
   private final Context context;
   private final Diagnostics diagnostics;
-  private final GlobalBuilder global;
+  private final Values global;
   private final Scripts scripts;
   private final TrackerCompletion trackers;
   private final InstanceCompletion instances;
@@ -161,8 +166,8 @@ public final class VrrpCompletion {
                   b.notify.build(scripts),
                   b.notifyPriorityChanges != null
                       ? b.notifyPriorityChanges
-                      : global.notifyPriorityChanges,
-                  b.smtpAlert != null ? b.smtpAlert : global.vrrpAlerts())));
+                      : global.get(VRRP_NOTIFY_PRIORITY_CHANGES),
+                  b.smtpAlert != null ? b.smtpAlert : global.get(SMTP_ALERT_VRRP))));
     }
     return result;
   }
@@ -176,7 +181,7 @@ public final class VrrpCompletion {
             "unknown-member",
             context.thereIsNo("vrrp_instance", word.text(), ""),
             "ignored",
-            dev.sluice.config.table.ClosestWord.of(word.text(), config.instances.keySet())
+            Suggestion.inFile(word.text(), config.instances.keySet())
                 .map(near -> "did you mean '" + near + "'?")
                 .orElse(""));
         continue;
@@ -208,7 +213,7 @@ public final class VrrpCompletion {
 
   /** Whether keepalived stops because an interface does not exist and must. */
   public boolean interfaceMissing() {
-    return config.unknownDevice && !global.dynamicInterfaces;
+    return config.unknownDevice && !global.has(DYNAMIC_INTERFACES);
   }
 
   /** Says that it does. */

@@ -1,15 +1,23 @@
-package dev.sluice.config.table;
+package dev.sluice.linux;
 
 import java.util.Collection;
 import java.util.Locale;
 import java.util.Optional;
 
-/** "Did you mean": the closest of known words. */
-public final class ClosestWord {
-  private ClosestWord() {}
+/** "Did you mean": the known word that is the fewest edits away, if they are few. */
+public final class Suggestion {
+  private Suggestion() {}
 
-  /** The nearest candidate, when it is near enough to be a likely slip. */
-  public static Optional<String> of(String word, Collection<String> candidates) {
+  /** For a word of a command or a request: a third of its letters may be wrong, and always one. */
+  public static Optional<String> to(String word, Collection<String> candidates) {
+    return nearest(word, candidates, Math.max(1, word.length() / 3), false);
+  }
+
+  /**
+   * For a word of a configuration file, which has many similar ones: three letters at most may be
+   * wrong. Case is ignored, and '-' is read as '_'.
+   */
+  public static Optional<String> inFile(String word, Collection<String> candidates) {
     if (word.length() > 60) {
       return Optional.empty();
     }
@@ -21,14 +29,19 @@ public final class ClosestWord {
           .filter(c -> c.equalsIgnoreCase(low) || c.equalsIgnoreCase(swapped))
           .findFirst();
     }
-    int limit = low.length() < 3 ? 0 : Math.max(1, Math.min(3, low.length() / 3));
+    return nearest(low, candidates, Math.min(3, low.length() / 3), true);
+  }
+
+  private static Optional<String> nearest(
+      String word, Collection<String> candidates, int mostEdits, boolean lowerCase) {
     String best = null;
-    int least = limit + 1;
+    int least = mostEdits + 1;
     for (String candidate : candidates) {
-      if (Math.abs(candidate.length() - low.length()) >= least) {
+      if (Math.abs(candidate.length() - word.length()) >= least) {
         continue;
       }
-      int distance = distance(low, candidate.toLowerCase(Locale.ROOT), least);
+      int distance =
+          distance(word, lowerCase ? candidate.toLowerCase(Locale.ROOT) : candidate, least);
       if (distance < least) {
         least = distance;
         best = candidate;

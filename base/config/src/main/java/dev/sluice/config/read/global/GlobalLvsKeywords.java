@@ -1,0 +1,224 @@
+package dev.sluice.config.read.global;
+
+import dev.sluice.config.model.forwarding.PlaneWish;
+import dev.sluice.config.model.global.GlobalDefs;
+import dev.sluice.config.model.global.GlobalDefs.FlushOnStop;
+import dev.sluice.config.model.global.GlobalDefs.SyncDaemon;
+import dev.sluice.config.table.AddressLiterals;
+import dev.sluice.config.table.Args;
+import dev.sluice.config.table.Block;
+import dev.sluice.config.table.Setting;
+import dev.sluice.config.table.Types;
+import dev.sluice.config.table.Values;
+import dev.sluice.config.text.Word;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** {@code global_defs}: virtual servers in general. */
+public final class GlobalLvsKeywords {
+  static final Block<Values> ROWS = Block.part();
+
+  public static final Setting<PlaneWish> LVS_PLANE =
+      ROWS.value(
+              "lvs_plane",
+              Types.oneOf(
+                  Map.of("auto", PlaneWish.AUTO, "xdp", PlaneWish.XDP, "ipvs", PlaneWish.IPVS)))
+          .byDefault(PlaneWish.AUTO)
+          .since("sluice")
+          .meaning(
+              "The forwarding plane: sluice's eBPF programs or the kernel's IPVS; auto uses"
+                  + " IPVS if BPF is missing, too old or forbidden. A change takes effect at the"
+                  + " next start; --plane overrides it.");
+
+  private static final Setting<GlobalDefs.Timeouts> LVS_TIMEOUTS =
+      ROWS.value(
+              "lvs_timeouts",
+              Types.samples(
+                  Types.text("tcp N tcpfin N udp N"),
+                  List.of("tcp 900 tcpfin 0 udp 2678400"),
+                  List.of("tcp x", "tcp 2678401", "icmp 5")),
+              GlobalLvsKeywords::timeouts)
+          .byDefault(new GlobalDefs.Timeouts(null, null, null))
+          .standard("the kernel's")
+          .absentIsError()
+          .meaning(
+              "Idle timeouts of connections, in seconds; timeout_tcp and similar lines in"
+                  + " lvs_settings take precedence.");
+
+  private static final Setting<Boolean> LVS_FLUSH =
+      ROWS.flag("lvs_flush").notYet().meaning("Flush the whole table at startup.");
+
+  private static final Setting<FlushOnStop> LVS_FLUSH_ON_STOP =
+      ROWS.value(
+              "lvs_flush_on_stop",
+              Types.optional(
+                  Types.oneOf(Map.of("VS", FlushOnStop.VIRTUAL_SERVERS)), FlushOnStop.ALL))
+          .byDefault(FlushOnStop.NO)
+          .standard("off")
+          .alias("lvs_flush_onstop")
+          .notYet()
+          .meaning("Flush the table on shutdown; with VS, delete whole virtual servers.");
+
+  public static final Setting<SyncLine> LVS_SYNC_DAEMON =
+      ROWS.value(
+              "lvs_sync_daemon",
+              Types.text("INTERFACE [[inst] VRRP] [id N] [maxlen N] [port N] [ttl N] [group G]"),
+              GlobalLvsKeywords::syncDaemon)
+          .absentIsError()
+          .meaning(
+              "Share connections with the kernel's IPVS sync protocol, for pairs in which a"
+                  + " director forwards with IPVS. Between XDP directors use connection_sync.");
+
+  static {
+    ROWS.value("nftables_ipvs", Types.optional(Types.text("TABLE"), "keepalived_ipvs"))
+        .standard("keepalived_ipvs")
+        .notYet()
+        .meaning("Table of the marks for groups with ranges.");
+    ROWS.value("nftables_ipvs_priority", Types.integer(Integer.MIN_VALUE, Integer.MAX_VALUE))
+        .byDefault(-1)
+        .notYet()
+        .meaning("Priority of its chains.");
+    ROWS.value("nftables_ipvs_start_fwmark", Types.longInteger(1, 0xffffffffL))
+        .byDefault(1000L)
+        .notYet()
+        .meaning("First of the marks.");
+  }
+
+  private static final Setting<Boolean> RS_INIT_NOTIFIES =
+      ROWS.value("rs_init_notifies", Types.optionalBool())
+          .byDefault(false)
+          .meaning("Notify the initial state of real servers.");
+
+  private static final Setting<Duration> SNMP_VS_STATS_UPDATE_INTERVAL =
+      ROWS.value("snmp_vs_stats_update_interval", Types.seconds("0.001", "30"))
+          .byDefault(Duration.ofSeconds(5))
+          .since("2.3")
+          .meaning("Age of virtual servers' SNMP counters, seconds.");
+
+  private static final Setting<Duration> SNMP_RS_STATS_UPDATE_INTERVAL =
+      ROWS.value("snmp_rs_stats_update_interval", Types.seconds("0.001", "30"))
+          .byDefault(Duration.ofSeconds(5))
+          .since("2.3")
+          .meaning("Age of real servers' SNMP counters, seconds.");
+
+  /** {@code lvs_sync_daemon}, and the name of its instance in the line. */
+  public record SyncLine(SyncDaemon daemon, @Nullable Word instance) {}
+
+  private GlobalLvsKeywords() {}
+
+  static GlobalDefs.Lvs build(Values global) {
+    SyncLine sync = global.find(LVS_SYNC_DAEMON);
+    return new GlobalDefs.Lvs(
+        global.get(LVS_PLANE),
+        global.get(LVS_TIMEOUTS),
+        global.get(LVS_FLUSH),
+        global.get(LVS_FLUSH_ON_STOP),
+        sync == null ? null : sync.daemon(),
+        global.get(RS_INIT_NOTIFIES),
+        global.get(SNMP_VS_STATS_UPDATE_INTERVAL),
+        global.get(SNMP_RS_STATS_UPDATE_INTERVAL));
+  }
+
+  /** A line changes only the timeouts that it names. */
+  private static GlobalDefs.Timeouts timeouts(Values global, String first, Args args) {
+    GlobalDefs.Timeouts before = global.get(LVS_TIMEOUTS);
+    Duration tcp = before.tcp();
+    Duration tcpFin = before.tcpFin();
+    Duration udp = before.udp();
+    List<Word> words = args.words();
+    args.rest();
+    for (int i = 1; i < words.size(); i += 2) {
+      Word name = words.get(i);
+      if (i + 1 >= words.size()) {
+        args.missing("seconds behind " + name.text());
+        break;
+      }
+      Long seconds = Types.integer(args, words.get(i + 1), 0, 2_678_400);
+      if (seconds == null) {
+        continue;
+      }
+      Duration time = Duration.ofSeconds(seconds);
+      switch (name.text()) {
+        case "tcp" -> tcp = time;
+        case "tcpfin" -> tcpFin = time;
+        case "udp" -> udp = time;
+        default ->
+            args.invalid(
+                name,
+                "unknown-option",
+                "lvs_timeouts does not know '" + name.text() + "'",
+                "tcp, tcpfin, udp");
+      }
+    }
+    return new GlobalDefs.Timeouts(tcp, tcpFin, udp);
+  }
+
+  private static SyncLine syncDaemon(Values global, String device, Args args) {
+    Word instance = null;
+    Integer id = null;
+    int length = 0;
+    int port = 8848;
+    int ttl = 1;
+    InetAddress group = null;
+    Word word;
+    while ((word = args.poll()) != null) {
+      switch (word.text()) {
+        case "inst" -> instance = args.require("a vrrp_instance");
+        case "id" -> id = number(args, 0, 255, id);
+        case "maxlen" -> length = number(args, 1, 65507, length);
+        case "port" -> port = number(args, 1, 65535, port);
+        case "ttl" -> ttl = number(args, 1, 255, ttl);
+        case "group" -> {
+          Word address = args.require("a multicast address");
+          InetAddress parsed = address == null ? null : AddressLiterals.host(args, address);
+          if (address != null && (parsed == null || !parsed.isMulticastAddress())) {
+            args.invalid(
+                address,
+                "not-multicast",
+                "'" + address.text() + "' is not a multicast address",
+                "");
+          } else {
+            group = parsed;
+          }
+        }
+        default -> {
+          if (instance == null) {
+            instance = word;
+          } else if (id == null && Types.isNumber(word.text())) {
+            id = syncId(args, word);
+          } else {
+            args.invalid(
+                word,
+                "unknown-option",
+                "lvs_sync_daemon does not know '" + word.text() + "'",
+                "id, maxlen, port, ttl, group");
+          }
+        }
+      }
+    }
+    String name = instance == null ? null : instance.text();
+    return new SyncLine(new SyncDaemon(device, name, id, length, port, ttl, group), instance);
+  }
+
+  /** As before 1.2.20: {@code lvs_sync_daemon eth0 VI_1 5}. */
+  private static @Nullable Integer syncId(Args args, Word word) {
+    args.diagnostics()
+        .warning(
+            word.at(),
+            "deprecated",
+            "a bare number is the deprecated way to give the id",
+            "it is accepted",
+            "id " + word.text());
+    Long value = Types.integer(args, word, 0, 255);
+    return value == null ? null : value.intValue();
+  }
+
+  private static int number(Args args, int least, int most, @Nullable Integer otherwise) {
+    Word word = args.require("a number " + least + ".." + most);
+    Long value = word == null ? null : Types.integer(args, word, least, most);
+    return value != null ? value.intValue() : otherwise == null ? 0 : otherwise;
+  }
+}
