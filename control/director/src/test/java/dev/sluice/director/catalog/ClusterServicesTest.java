@@ -4,6 +4,7 @@ import static dev.sluice.director.testing.Blocks.VIP;
 import static dev.sluice.director.testing.Blocks.ip;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.override.DrainState;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
@@ -227,7 +228,7 @@ class ClusterServicesTest {
             ServiceChange.of(ServiceChange.Operation.MAINTENANCE, ALLOCATED + ":80", null));
     assertThat(director.view().drain(key, Blocks.TWO))
         .extracting("state", "since")
-        .containsExactly("maintenance", TestDirector.START.toString());
+        .containsExactly(DrainState.MAINTENANCE, TestDirector.START.toString());
   }
 
   @Test

@@ -197,6 +197,9 @@ class EffectsNetnsTest {
           .startsWith("base 100")
           .contains("+10 number")
           .contains("+30 server");
+      assertThat(one.instance().trackers())
+          .extracting(t -> t.name() + " " + t.processes())
+          .contains("number 0", "server 1", "must 1");
       one.driver.processes("server", false, 0, "none runs");
       TestNet.await(
           "it is less", () -> one.instance().effectivePriority() == 110, () -> one.instance());

@@ -29,6 +29,7 @@ class TrackingsTest {
   @TempDir Path folder;
   private final Map<String, Long> numbers = new ConcurrentHashMap<>();
   private final Map<String, Boolean> up = new ConcurrentHashMap<>();
+  private final Map<String, Integer> counts = new ConcurrentHashMap<>();
   private final Queue<String> warnings = new ConcurrentLinkedQueue<>();
   private final Trackings trackings =
       new Trackings(
@@ -40,6 +41,7 @@ class TrackingsTest {
 
             @Override
             public void processes(String name, boolean holds, int running, String evidence) {
+              counts.put(name, running);
               up.put(name, holds);
             }
           },
@@ -130,6 +132,7 @@ class TrackingsTest {
     Subprocess process = Subprocess.start(Subprocess.Spec.of(program.toString(), "1000"));
     try {
       Eventually.until("one runs", () -> Boolean.TRUE.equals(up.get("one")));
+      Eventually.until("it is counted", () -> counts.get("one") == 1);
       assertThat(up).containsEntry("other", false);
     } finally {
       process.kill();
