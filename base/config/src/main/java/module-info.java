@@ -13,6 +13,7 @@ module dev.sluice.config {
   exports dev.sluice.config.model.check;
   exports dev.sluice.config.model.forwarding;
   exports dev.sluice.config.model.global;
+  exports dev.sluice.config.model.keyword;
   exports dev.sluice.config.model.script;
   exports dev.sluice.config.model.service;
   exports dev.sluice.config.model.track;

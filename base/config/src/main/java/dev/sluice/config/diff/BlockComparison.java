@@ -12,6 +12,7 @@ import dev.sluice.config.model.forwarding.ConnectionLimits;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.forwarding.Tunnel;
+import dev.sluice.config.model.keyword.SetBy;
 import dev.sluice.config.model.script.Script;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.PoolPolicy;
@@ -37,6 +38,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -45,8 +47,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the differences between two versions of a {@code virtual_server}, a {@code vrrp_instance}
  * or a {@code vrrp_sync_group}. It walks through the records of both, so a new keyword needs
- * nothing but its word in {@link BlockKeywords}, and that only where the component has another
- * name.
+ * nothing here.
  */
 final class BlockComparison {
   /**
@@ -102,16 +103,31 @@ final class BlockComparison {
     return type.isRecord() && !LINES.contains(type);
   }
 
+  /**
+   * The keyword of a component: its name with underscores, unless {@link SetBy} has another.
+   *
+   * @param outermost whether it stands in the block itself, and not in one inside
+   */
+  static String keyword(RecordComponent component, boolean outermost) {
+    SetBy other = component.getAnnotation(SetBy.class);
+    if (other == null) {
+      return component.getName().replaceAll("([A-Z])", "_$1").toLowerCase(Locale.ROOT);
+    }
+    return outermost || other.inner().isEmpty() ? other.value() : other.inner();
+  }
+
   private void records(String at, Record before, Record after) {
     for (RecordComponent component : before.getClass().getRecordComponents()) {
-      if (isOfSite(component)) {
+      Object old = read(before, component);
+      Object now = read(after, component);
+      if (Objects.equals(old, now) || isOfSite(component)) {
         continue;
       }
-      String word = BlockKeywords.of(component, at.isEmpty());
+      String word = keyword(component, at.isEmpty());
       if (word.equals("warmup") && warmsUpByDefault(before) && warmsUpByDefault(after)) {
         continue; // it follows delay_loop
       }
-      values(at, word, read(before, component), read(after, component));
+      values(at, word, old, now);
     }
   }
 
@@ -126,9 +142,7 @@ final class BlockComparison {
   }
 
   private void values(String at, String word, @Nullable Object before, @Nullable Object after) {
-    if (Objects.equals(before, after)) {
-      return;
-    }
+
     if (before instanceof List<?> old && after instanceof List<?> now) {
       lists(at, word, old, now);
     } else if (before instanceof Record old
@@ -151,7 +165,7 @@ final class BlockComparison {
       for (RecordComponent component : group.getClass().getRecordComponents()) {
         Object part = read(group, component);
         if (part != null && !isNothing(part) && !isOfSite(component)) {
-          one(at, BlockKeywords.of(component, at.isEmpty()), part, how);
+          one(at, keyword(component, at.isEmpty()), part, how);
         }
       }
     } else {
@@ -224,7 +238,7 @@ final class BlockComparison {
       case TrackedObject t -> word + " " + t.name();
       case BfdCheck c -> word + " " + c.bfdInstance();
       case Checker.Url u -> word + " " + SecretKeywords.mask("path", u.path());
-      case Checker c -> check(c);
+      case Checker c -> c.keyword();
       case RouteSpec r -> word + " " + destination(r);
       case RuleSpec r -> word + " preference " + r.preference();
       case LvsSetting s -> s.name();
@@ -236,20 +250,6 @@ final class BlockComparison {
   private static String destination(RouteSpec route) {
     var to = route.identity().destination();
     return to == null ? "default" : Addresses.text(to.address()) + "/" + to.length();
-  }
-
-  private static String check(Checker checker) {
-    return switch (checker) {
-      case Checker.Tcp _ -> "TCP_CHECK";
-      case Checker.Http http -> http.tls() == null ? "HTTP_GET" : "SSL_GET";
-      case Checker.Greeting greeting -> greeting.application().keyword();
-      case Checker.Smtp _ -> "SMTP_CHECK";
-      case Checker.Dns _ -> "DNS_CHECK";
-      case Checker.Udp _ -> "UDP_CHECK";
-      case Checker.Ping _ -> "PING_CHECK";
-      case Checker.FileValue _ -> "FILE_CHECK";
-      case Checker.Misc _ -> "MISC_CHECK";
-    };
   }
 
   private static String how(String word, @Nullable Object before, @Nullable Object after) {

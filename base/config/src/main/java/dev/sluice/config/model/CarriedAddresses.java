@@ -37,14 +37,7 @@ public final class CarriedAddresses {
       boolean backup = file.site() != null && file.site().backup();
       List<Announce.Address> all = new ArrayList<>(announce.addresses());
       addresses.forEach(address -> all.add(new Announce.Address(address, backup)));
-      return file.with(
-          new Announce(
-              all,
-              announce.routingDaemon(),
-              announce.controlSocket(),
-              announce.holdUp(),
-              announce.vipLeaseSeconds(),
-              announce.quorumOfAll()));
+      return file.with(announce.withAddresses(all));
     }
     return file.with(
         file.vrrpInstances().stream()
@@ -75,16 +68,6 @@ public final class CarriedAddresses {
               : VirtualAddress.of(address, bits);
       excluded.add(its == null ? one : one.on(its));
     }
-    return instance.with(
-        new VrrpInstance.Held(
-            held.addresses(),
-            excluded,
-            held.repeated(),
-            held.routes(),
-            held.rules(),
-            held.accept(),
-            held.vipLeaseSeconds(),
-            held.garp(),
-            held.garpExtraInterfaceSeconds()));
+    return instance.with(held.withExcluded(excluded));
   }
 }

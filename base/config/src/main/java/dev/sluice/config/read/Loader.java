@@ -20,11 +20,11 @@ import dev.sluice.config.read.global.GlobalTable;
 import dev.sluice.config.read.script.Scripts;
 import dev.sluice.config.read.service.IpvsLint;
 import dev.sluice.config.read.service.LocalAddressGroup;
+import dev.sluice.config.read.service.ServiceGroupBuilder;
 import dev.sluice.config.read.service.ServiceLint;
 import dev.sluice.config.read.service.SiteBuilder;
 import dev.sluice.config.read.service.UnchangedServices;
 import dev.sluice.config.read.service.VirtualServerCompletion;
-import dev.sluice.config.read.service.VirtualServerGroups;
 import dev.sluice.config.read.service.VirtualServerTable;
 import dev.sluice.config.read.track.BfdCompletion;
 import dev.sluice.config.read.track.ProgramBuilder;
@@ -89,7 +89,8 @@ public final class Loader {
     vrrp.judgeInterfaces();
     GlobalDefs global = GlobalTable.build(config.global, scripts::global, vrrpCounts, checkersRun);
     scripts.counting(checkersRun);
-    var checks = new CheckerCompletion(config, context, scripts);
+    var checks =
+        new CheckerCompletion(config.trackFiles, config.bfds, config.certificate, context, scripts);
     List<TrackProgram> programs = ProgramBuilder.build(config, instances, groups, checks, context);
     TrackerDefs trackers = trackers(config, context, vrrpScripts, programs);
     List<FloatingAddress> floating =
@@ -108,9 +109,7 @@ public final class Loader {
             services.services(),
             services.selected(),
             new LvsDefs(
-                config.serverGroups.values().stream()
-                    .map(VirtualServerGroups.Builder::build)
-                    .toList(),
+                config.serverGroups.values().stream().map(ServiceGroupBuilder::build).toList(),
                 config.lvsSettings,
                 config.nativeXdp.stream().distinct().sorted().toList(),
                 config.certificate),

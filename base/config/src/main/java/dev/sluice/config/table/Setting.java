@@ -1,5 +1,6 @@
 package dev.sluice.config.table;
 
+import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -98,8 +99,13 @@ public final class Setting<T> extends Keyword<Setting<T>> {
     return defaultValue != null || inherited == null ? defaultValue : inherited.defaultValue();
   }
 
+  /** The default of a row that has one. */
+  public T requireDefault() {
+    return Objects.requireNonNull(defaultValue(), name());
+  }
+
   /** A value as the file would have it. */
-  String text(T value) {
+  public String text(T value) {
     ValueType<?> type = type();
     return type == null ? value.toString() : type.text(value);
   }

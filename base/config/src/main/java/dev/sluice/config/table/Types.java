@@ -423,6 +423,15 @@ public final class Types {
     return new OneOf<>(new TreeMap<>(values), true);
   }
 
+  /** Words that stand for themselves, for {@link #oneOf}. */
+  public static Map<String, String> themselves(List<String> words) {
+    Map<String, String> values = new TreeMap<>();
+    for (String word : words) {
+      values.put(word, word);
+    }
+    return values;
+  }
+
   /** An IPv4 or IPv6 address. */
   public static ValueType<InetAddress> address() {
     return new AddressLiterals.Type();

@@ -158,7 +158,7 @@ class ConfigurationChangesTest {
         if (BlockComparison.isGroup(component.getType())) {
           types.add(component.getType());
         } else if (!IDENTITY.contains(name)
-            && !keywords.contains(BlockKeywords.of(component, type != RealServer.class))) {
+            && !keywords.contains(BlockComparison.keyword(component, type != RealServer.class))) {
           unknown.add(name);
         }
       }

@@ -26,6 +26,11 @@ public record Announce(
     addresses = List.copyOf(addresses);
   }
 
+  /** The same with other addresses. */
+  public Announce withAddresses(List<Address> others) {
+    return new Announce(others, routingDaemon, controlSocket, holdUp, vipLeaseSeconds, quorumOfAll);
+  }
+
   /**
    * One address.
    *

@@ -1,18 +1,75 @@
 package dev.sluice.config.model.check;
 
 import dev.sluice.config.model.forwarding.FullNat;
+import dev.sluice.config.model.keyword.SetBy;
 import dev.sluice.config.model.script.Script;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** A health check, all inherited values resolved. */
 public sealed interface Checker {
   /** The interval of the check, its retries and what follows a failure. */
   Pace pace();
+
+  /** The keyword of its block. */
+  default String keyword() {
+    return switch (this) {
+      case Tcp _ -> "TCP_CHECK";
+      case Http http -> http.tls() == null ? "HTTP_GET" : "SSL_GET";
+      case Greeting greeting -> greeting.application().keyword();
+      case Smtp _ -> "SMTP_CHECK";
+      case Dns _ -> "DNS_CHECK";
+      case Udp _ -> "UDP_CHECK";
+      case Ping _ -> "PING_CHECK";
+      case FileValue _ -> "FILE_CHECK";
+      case Misc _ -> "MISC_CHECK";
+    };
+  }
+
+  /** The same check with other connections. */
+  default Checker withConnections(UnaryOperator<Connection> change) {
+    return switch (this) {
+      case Tcp c -> new Tcp(change.apply(c.connection()), c.halfOpen(), c.pace(), c.anyAnswer());
+      case Http c ->
+          new Http(
+              change.apply(c.connection()),
+              c.pace(),
+              c.tls(),
+              c.virtualHost(),
+              c.version(),
+              c.fastRecovery(),
+              c.urls());
+      case Greeting c ->
+          new Greeting(
+              c.application(),
+              change.apply(c.connection()),
+              c.tls(),
+              c.serverName(),
+              c.user(),
+              c.password(),
+              c.name(),
+              c.pace());
+      case Smtp c -> new Smtp(c.hosts().stream().map(change).toList(), c.heloName(), c.pace());
+      case Dns c -> new Dns(change.apply(c.connection()), c.type(), c.name(), c.pace());
+      case Udp c ->
+          new Udp(
+              change.apply(c.connection()),
+              c.payload(),
+              c.requireReply(),
+              c.reply(),
+              c.minReplyLength(),
+              c.maxReplyLength(),
+              c.advisory(),
+              c.pace());
+      case Ping c -> new Ping(change.apply(c.connection()), c.pace());
+      case FileValue _, Misc _ -> this;
+    };
+  }
 
   /** Whether its results move the server's weight. */
   default boolean movesWeight() {
@@ -76,7 +133,10 @@ public sealed interface Checker {
    * @param whileRising between two of them; null: delay_loop
    * @param whileDown between two tries of a server that stays down; null: delay_loop
    */
-  record Rhythm(int rise, @Nullable Duration whileRising, @Nullable Duration whileDown) {}
+  record Rhythm(
+      int rise,
+      @SetBy("delay_rising") @Nullable Duration whileRising,
+      @SetBy("delay_down") @Nullable Duration whileDown) {}
 
   /**
    * Where a check connects to.
@@ -88,15 +148,29 @@ public sealed interface Checker {
    * @param tells what that port expects in front of its clients' data
    */
   record Connection(
-      InetAddress address,
-      int port,
-      @Nullable InetAddress bindAddress,
+      @SetBy("connect_ip") InetAddress address,
+      @SetBy("connect_port") int port,
+      @SetBy("bindto") @Nullable InetAddress bindAddress,
       int bindPort,
-      @Nullable String bindInterface,
+      @SetBy("bind_if") @Nullable String bindInterface,
       int fwmark,
-      Duration timeout,
-      @Nullable InetAddress through,
-      FullNat.ClientAddress tells) {
+      @SetBy("connect_timeout") Duration timeout,
+      @SetBy("through_vip") @Nullable InetAddress through,
+      @SetBy("proxy_protocol") FullNat.ClientAddress tells) {
+    /** What asks the first server will ask the second one; what asks elsewhere still does. */
+    public Connection moved(InetAddress from, int fromPort, InetAddress to, int toPort) {
+      return new Connection(
+          address.equals(from) ? to : address,
+          port == fromPort ? toPort : port,
+          bindAddress,
+          bindPort,
+          bindInterface,
+          fwmark,
+          timeout,
+          through,
+          tells);
+    }
+
     /** To the host's own address. */
     public Connection(
         InetAddress address,
@@ -161,10 +235,10 @@ public sealed interface Checker {
       Connection connection,
       Pace pace,
       @Nullable Tls tls,
-      @Nullable String virtualHost,
-      HttpVersion version,
+      @SetBy("virtualhost") @Nullable String virtualHost,
+      @SetBy("http_protocol") HttpVersion version,
       boolean fastRecovery,
-      List<Url> urls)
+      @SetBy("url") List<Url> urls)
       implements Checker {
     public Http {
       urls = List.copyOf(urls);
@@ -180,9 +254,9 @@ public sealed interface Checker {
    * @param verify whether the server's certificate must be valid
    */
   record Tls(
-      boolean sni,
+      @SetBy("enable_sni") boolean sni,
       @Nullable String sniName,
-      @Nullable ClientCertificate certificate,
+      @SetBy("SSL") @Nullable ClientCertificate certificate,
       boolean verify) {
     /** Any certificate is accepted. */
     public Tls(boolean sni) {
@@ -214,8 +288,8 @@ public sealed interface Checker {
   record Url(
       String path,
       @Nullable String digest,
-      BitSet statusCodes,
-      @Nullable String virtualHost,
+      @SetBy("status_code") BitSet statusCodes,
+      @SetBy("virtualhost") @Nullable String virtualHost,
       @Nullable Regex regex,
       boolean tlsCompliant,
       @Nullable Ask ask) {
@@ -252,10 +326,10 @@ public sealed interface Checker {
    */
   record Ask(
       String method,
-      List<String> headers,
+      @SetBy("header") List<String> headers,
       @Nullable String body,
       @Nullable String contains,
-      @Nullable JsonMatch json,
+      @SetBy("json_match") @Nullable JsonMatch json,
       int redirects) {
     public Ask {
       headers = List.copyOf(headers);
@@ -304,7 +378,8 @@ public sealed interface Checker {
    *
    * @param hosts where it connects to, one after another; never empty
    */
-  record Smtp(List<Connection> hosts, String heloName, Pace pace) implements Checker {
+  record Smtp(@SetBy("host") List<Connection> hosts, String heloName, Pace pace)
+      implements Checker {
     public Smtp {
       hosts = List.copyOf(hosts);
     }
@@ -328,7 +403,7 @@ public sealed interface Checker {
       Connection connection,
       @Nullable Bytes payload,
       boolean requireReply,
-      @Nullable Bytes reply,
+      @SetBy("require_reply") @Nullable Bytes reply,
       int minReplyLength,
       int maxReplyLength,
       Advisory advisory,
@@ -373,7 +448,12 @@ public sealed interface Checker {
    * @param file its path
    * @param weight what the number is multiplied with; 0: any number but 0 takes the server down
    */
-  record FileValue(String trackFile, String file, int weight, boolean reverse, Pace pace)
+  record FileValue(
+      String trackFile,
+      @SetBy("track_file") String file,
+      int weight,
+      @SetBy("weight") boolean reverse,
+      Pace pace)
       implements Checker {}
 
   /**
@@ -405,5 +485,10 @@ public sealed interface Checker {
    *
    * @param dynamic statuses 2..255 set the weight to the status minus 2
    */
-  record Misc(Script script, Duration timeout, boolean dynamic, Pace pace) implements Checker {}
+  record Misc(
+      @SetBy("misc_path") Script script,
+      @SetBy("misc_timeout") Duration timeout,
+      @SetBy("misc_dynamic") boolean dynamic,
+      Pace pace)
+      implements Checker {}
 }

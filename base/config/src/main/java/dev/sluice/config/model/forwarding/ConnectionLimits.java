@@ -1,5 +1,6 @@
 package dev.sluice.config.model.forwarding;
 
+import dev.sluice.config.model.keyword.SetBy;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.util.List;
@@ -19,13 +20,13 @@ import java.util.List;
  * @param redispatch whether failed handshakes go to another server, and trigger checks
  */
 public record ConnectionLimits(
-    int tcpSeconds,
-    int tcpFinSeconds,
-    int udpSeconds,
+    @SetBy("timeout_tcp") int tcpSeconds,
+    @SetBy("timeout_tcpfin") int tcpFinSeconds,
+    @SetBy("timeout_udp") int udpSeconds,
     LostServer lostServer,
     List<Net> allow,
     List<Net> deny,
-    int newConnections,
+    @SetBy("max_new_connections") int newConnections,
     SynProxy synProxy,
     Drain drain,
     boolean redispatch) {
@@ -80,7 +81,7 @@ public record ConnectionLimits(
    * @param idleSeconds a drained server without a packet for so long counts as empty
    * @param udp UDP flows stay with a drained server
    */
-  public record Drain(int idleSeconds, boolean udp) {
+  public record Drain(@SetBy("drain_idle") int idleSeconds, @SetBy("drain_udp") boolean udp) {
     public static final Drain STANDARD = new Drain(60, false);
   }
 

@@ -1,12 +1,15 @@
 package dev.sluice.config.model.forwarding;
 
+import dev.sluice.config.model.keyword.SetBy;
+
 /**
  * The way of packets to a real server.
  *
  * @param tunnel with method TUN
  * @param fullNat with method FULLNAT
  */
-public record Forwarding(ForwardingMethod method, Tunnel tunnel, FullNat fullNat) {
+public record Forwarding(
+    @SetBy("lb_kind") ForwardingMethod method, @SetBy("lb_kind") Tunnel tunnel, FullNat fullNat) {
   private static final Forwarding DR = new Forwarding(ForwardingMethod.DR, Tunnel.ipip());
   private static final Forwarding NAT = new Forwarding(ForwardingMethod.NAT, Tunnel.ipip());
   private static final Forwarding TUN = new Forwarding(ForwardingMethod.TUN, Tunnel.ipip());

@@ -1,5 +1,6 @@
 package dev.sluice.config.model.forwarding;
 
+import dev.sluice.config.model.keyword.SetBy;
 import java.net.InetAddress;
 import java.util.List;
 
@@ -12,7 +13,9 @@ import java.util.List;
  * @param trusted clients that say themselves for whom they ask, by the PROXY protocol
  */
 public record FullNat(
-    List<InetAddress> localAddresses, ClientAddress tells, List<ConnectionLimits.Net> trusted) {
+    @SetBy("local_address") List<InetAddress> localAddresses,
+    @SetBy("proxy_protocol") ClientAddress tells,
+    @SetBy("proxy_protocol_from") List<ConnectionLimits.Net> trusted) {
   /** Nothing is said. */
   public static final FullNat PLAIN = new FullNat(List.of(), ClientAddress.HIDDEN);
 

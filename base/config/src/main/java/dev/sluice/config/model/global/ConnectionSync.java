@@ -1,5 +1,6 @@
 package dev.sluice.config.model.global;
 
+import dev.sluice.config.model.keyword.SetBy;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,7 +17,11 @@ import java.util.List;
  * @param shareChanges whether runtime overrides go to the peers, and theirs apply here
  */
 public record ConnectionSync(
-    Path key, List<InetAddress> peers, int port, Duration syncWait, boolean shareChanges) {
+    Path key,
+    @SetBy("peer") List<InetAddress> peers,
+    int port,
+    Duration syncWait,
+    boolean shareChanges) {
   public ConnectionSync {
     peers = List.copyOf(peers);
   }

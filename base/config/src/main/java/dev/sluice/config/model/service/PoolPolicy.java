@@ -1,5 +1,6 @@
 package dev.sluice.config.model.service;
 
+import dev.sluice.config.model.keyword.SetBy;
 import dev.sluice.config.model.service.Site.Tiers;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -21,10 +22,10 @@ import org.jspecify.annotations.Nullable;
 public record PoolPolicy(
     Duration slowStart,
     @Nullable FailOpen failOpen,
-    int passive,
-    List<ServerSource> sources,
+    @SetBy("passive_check") int passive,
+    @SetBy("real_server") List<ServerSource> sources,
     @Nullable Tiers tiers,
-    @Nullable Nodes nodes) {
+    @SetBy("kubernetes") @Nullable Nodes nodes) {
   public PoolPolicy {
     sources = List.copyOf(sources);
   }

@@ -3,6 +3,7 @@ package dev.sluice.config.model.service;
 import dev.sluice.config.model.check.BfdCheck;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.forwarding.Forwarding;
+import dev.sluice.config.model.keyword.SetBy;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Objects;
@@ -25,7 +26,7 @@ public record RealServer(
     boolean inhibitOnFailure,
     boolean alpha,
     List<Checker> checkers,
-    List<BfdCheck> bfdChecks,
+    @SetBy("BFD_CHECK") List<BfdCheck> bfdChecks,
     ServerNotification notification,
     @Nullable AdminState admin,
     @Nullable String name) {
@@ -122,7 +123,7 @@ public record RealServer(
         alpha,
         checkers.stream()
             .filter(c -> !(c instanceof Checker.Misc))
-            .map(c -> CheckerCopy.of(c, address, port, otherAddress, otherPort))
+            .map(c -> c.withConnections(to -> to.moved(address, port, otherAddress, otherPort)))
             .toList(),
         List.of(),
         notification);
@@ -152,7 +153,7 @@ public record RealServer(
    * @param upper connections above which it gets no new ones; 0: no limit
    * @param lower connections below which it gets new ones again
    */
-  public record Thresholds(long upper, long lower) {
+  public record Thresholds(@SetBy("uthreshold") long upper, @SetBy("lthreshold") long lower) {
     private static final Thresholds NONE = new Thresholds(0, 0);
 
     /** No limit. */

@@ -1,5 +1,6 @@
 package dev.sluice.config.model.service;
 
+import dev.sluice.config.model.keyword.SetBy;
 import java.util.List;
 
 /**
@@ -8,7 +9,8 @@ import java.util.List;
  * @param matches which packets carry the mark
  * @param service everything but what selects it: its address is the any-address, its port 0
  */
-public record SelectedService(Selector selector, VirtualServer service, List<MarkMatch> matches) {
+public record SelectedService(
+    Selector selector, VirtualServer service, @SetBy("match") List<MarkMatch> matches) {
 
   public SelectedService {
     matches = List.copyOf(matches);

@@ -1,5 +1,6 @@
 package dev.sluice.config.model.service;
 
+import dev.sluice.config.model.keyword.SetBy;
 import dev.sluice.config.model.script.Script;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +13,10 @@ import org.jspecify.annotations.Nullable;
  * @param snmpName null: none
  */
 public record ServerNotification(
-    @Nullable Script up, @Nullable Script down, boolean smtpAlert, @Nullable String snmpName) {
+    @SetBy(value = "quorum_up", inner = "notify_up") @Nullable Script up,
+    @SetBy(value = "quorum_down", inner = "notify_down") @Nullable Script down,
+    boolean smtpAlert,
+    @Nullable String snmpName) {
   private static final ServerNotification MAIL = new ServerNotification(null, null, true, null);
 
   /** No script, but mail where a mail server is configured. */

@@ -1,6 +1,7 @@
 package dev.sluice.config.model.service;
 
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.keyword.SetBy;
 import dev.sluice.config.model.service.PoolPolicy.Share;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -29,7 +30,7 @@ public record Site(String name, boolean backup, Tiers tiers, @Nullable Path heal
    * @param borrowBelow with fewer own servers, those of other sites get clients, too
    * @param quorum with fewer own servers, clients shall go to another site
    */
-  public record Tiers(List<Net> networks, Share borrowBelow, Share quorum) {
+  public record Tiers(@SetBy("network") List<Net> networks, Share borrowBelow, Share quorum) {
     public Tiers {
       networks = List.copyOf(networks);
     }

@@ -3,6 +3,7 @@ package dev.sluice.config.model.service;
 import dev.sluice.config.model.forwarding.ConnectionLimits;
 import dev.sluice.config.model.forwarding.Forwarding;
 import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.keyword.SetBy;
 import dev.sluice.linux.Addresses;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -27,7 +28,7 @@ public record VirtualServer(
     Pool pool,
     ConnectionLimits limits,
     ServerNotification notification,
-    List<RealServer> realServers,
+    @SetBy("real_server") List<RealServer> realServers,
     @Nullable String name) {
 
   public VirtualServer {
@@ -72,12 +73,12 @@ public record VirtualServer(
    * @param persistenceEngine null: none; else {@code sip}
    */
   public record Scheduling(
-      String scheduler,
-      List<String> flags,
-      boolean onePacket,
+      @SetBy("lb_algo") String scheduler,
+      @SetBy("") List<String> flags,
+      @SetBy("ops") boolean onePacket,
       boolean hashed,
       Duration persistenceTimeout,
-      int persistenceMask,
+      @SetBy("persistence_granularity") int persistenceMask,
       @Nullable String persistenceEngine) {
     /** The names of IPVS's schedulers, and maglev, which is ours. */
     public static final List<String> SCHEDULERS =

@@ -1,15 +1,16 @@
 package dev.sluice.config.model.track;
 
+import dev.sluice.config.model.keyword.SetBy;
 import java.util.List;
 
 /** The trackers of an instance or a sync group: they change its priority, or put it into FAULT. */
 public record Tracking(
-    List<TrackedInterface> interfaces,
-    List<TrackedScript> scripts,
-    List<TrackedObject> files,
-    List<TrackedObject> processes,
-    List<TrackedObject> bfds,
-    List<TrackedObject> programs) {
+    @SetBy("track_interface") List<TrackedInterface> interfaces,
+    @SetBy("track_script") List<TrackedScript> scripts,
+    @SetBy("track_file") List<TrackedObject> files,
+    @SetBy("track_process") List<TrackedObject> processes,
+    @SetBy("track_bfd") List<TrackedObject> bfds,
+    @SetBy("track_program") List<TrackedObject> programs) {
   private static final Tracking NONE =
       new Tracking(List.of(), List.of(), List.of(), List.of(), List.of());
 

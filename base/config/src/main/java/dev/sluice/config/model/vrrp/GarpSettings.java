@@ -1,5 +1,6 @@
 package dev.sluice.config.model.vrrp;
 
+import dev.sluice.config.model.keyword.SetBy;
 import java.time.Duration;
 
 /**
@@ -14,10 +15,10 @@ import java.time.Duration;
  * @param interval gap between two packets; zero: back to back
  */
 public record GarpSettings(
-    Duration delay,
-    int repeat,
-    Duration refresh,
-    int refreshRepeat,
-    Duration lowerPrioDelay,
-    int lowerPrioRepeat,
-    Duration interval) {}
+    @SetBy("garp_master_delay") Duration delay,
+    @SetBy("garp_master_repeat") int repeat,
+    @SetBy("garp_master_refresh") Duration refresh,
+    @SetBy("garp_master_refresh_repeat") int refreshRepeat,
+    @SetBy("garp_lower_prio_delay") Duration lowerPrioDelay,
+    @SetBy("garp_lower_prio_repeat") int lowerPrioRepeat,
+    @SetBy("vrrp_garp_interval") Duration interval) {}

@@ -1,5 +1,6 @@
 package dev.sluice.config.model.vrrp;
 
+import dev.sluice.config.model.keyword.SetBy;
 import dev.sluice.config.model.script.Script;
 import org.jspecify.annotations.Nullable;
 
@@ -10,14 +11,14 @@ import org.jspecify.annotations.Nullable;
  *     that is gone is reported as DELETED, not as FAULT
  */
 public record NotifyScripts(
-    @Nullable Script master,
-    @Nullable Script backup,
-    @Nullable Script fault,
-    @Nullable Script stop,
-    @Nullable Script deleted,
-    @Nullable Script masterRxLowerPri,
-    @Nullable Script any,
-    boolean tellsDeleted) {
+    @SetBy("notify_master") @Nullable Script master,
+    @SetBy("notify_backup") @Nullable Script backup,
+    @SetBy("notify_fault") @Nullable Script fault,
+    @SetBy("notify_stop") @Nullable Script stop,
+    @SetBy("notify_deleted") @Nullable Script deleted,
+    @SetBy("notify_master_rx_lower_pri") @Nullable Script masterRxLowerPri,
+    @SetBy("notify") @Nullable Script any,
+    @SetBy("notify_deleted") boolean tellsDeleted) {
 
   private static final NotifyScripts NONE =
       new NotifyScripts(null, null, null, null, null, null, null, false);

@@ -3,6 +3,7 @@ package dev.sluice.config.model.vrrp;
 import dev.sluice.config.model.address.RouteSpec;
 import dev.sluice.config.model.address.RuleSpec;
 import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.keyword.SetBy;
 import dev.sluice.config.model.track.Tracking;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -98,13 +99,13 @@ public record VrrpInstance(
    * @param syncDaemonInterface the old way to ask for connection synchronisation; null: not asked
    */
   public record Link(
-      @Nullable String interfaceName,
-      @Nullable VirtualMac vmac,
+      @SetBy("interface") @Nullable String interfaceName,
+      @SetBy("use_vmac") @Nullable VirtualMac vmac,
       @Nullable String vrf,
-      boolean trackPrimary,
-      boolean linkbeatPolling,
+      @SetBy("dont_track_primary") boolean trackPrimary,
+      @SetBy("linkbeat_use_polling") boolean linkbeatPolling,
       boolean promoteSecondaries,
-      @Nullable String syncDaemonInterface) {}
+      @SetBy("lvs_sync_daemon_interface") @Nullable String syncDaemonInterface) {}
 
   /**
    * Between which addresses adverts go.
@@ -118,15 +119,15 @@ public record VrrpInstance(
    * @param trackSourceAddress a source address that disappears is a FAULT
    */
   public record Transport(
-      boolean ipv6,
-      InetAddress multicastGroup,
-      @Nullable InetAddress multicastSource,
-      List<UnicastPeer> unicastPeers,
-      @Nullable InetAddress unicastSource,
+      @SetBy("native_ipv6") boolean ipv6,
+      @SetBy("mcast_dst_ip") InetAddress multicastGroup,
+      @SetBy("mcast_src_ip") @Nullable InetAddress multicastSource,
+      @SetBy("unicast_peer") List<UnicastPeer> unicastPeers,
+      @SetBy("unicast_src_ip") @Nullable InetAddress unicastSource,
       int unicastTtl,
-      boolean checkUnicastSource,
+      @SetBy("check_unicast_src") boolean checkUnicastSource,
       boolean unicastFaultNoPeer,
-      boolean trackSourceAddress) {
+      @SetBy("track_src_ip") boolean trackSourceAddress) {
     public Transport {
       unicastPeers = List.copyOf(unicastPeers);
     }
@@ -145,13 +146,13 @@ public record VrrpInstance(
   public record Adverts(
       int version,
       Authentication authentication,
-      @Nullable HmacAuthentication hmac,
-      boolean checksumWithPseudoHeader,
+      @SetBy("auth_hmac") @Nullable HmacAuthentication hmac,
+      @SetBy("v3_checksum_as_v2") boolean checksumWithPseudoHeader,
       boolean oldUnicastChecksum,
-      boolean neverOldChecksum,
+      @SetBy("old_unicast_checksum") boolean neverOldChecksum,
       boolean skipCheckAdvAddr,
       boolean ownerIgnoreAdverts,
-      long receiveBufferBytes) {}
+      @SetBy("kernel_rx_buf_size") long receiveBufferBytes) {}
 
   /**
    * When something is due.
@@ -166,7 +167,7 @@ public record VrrpInstance(
    *     was at most this; 0: off
    */
   public record Timing(
-      Duration advertInterval,
+      @SetBy("advert_int") Duration advertInterval,
       int downTimerAdverts,
       Duration preemptDelay,
       @Nullable Boolean fastRelease,
@@ -182,13 +183,13 @@ public record VrrpInstance(
    * @param trackQuorum it leaves the addresses to a director that has a quorum which is lost here
    */
   public record Election(
-      boolean startAsMaster,
+      @SetBy("state") boolean startAsMaster,
       int priority,
       boolean preempt,
       boolean nopreemptStrict,
       boolean lowerPrioNoAdvert,
       boolean higherPrioSendAdvert,
-      boolean strict,
+      @SetBy("strict_mode") boolean strict,
       boolean trackQuorum) {}
 
   /**
@@ -203,15 +204,15 @@ public record VrrpInstance(
    *     0: off
    */
   public record Held(
-      List<VirtualAddress> addresses,
-      List<VirtualAddress> excludedAddresses,
-      List<InetAddress> repeated,
-      List<RouteSpec> routes,
-      List<RuleSpec> rules,
+      @SetBy("virtual_ipaddress") List<VirtualAddress> addresses,
+      @SetBy("virtual_ipaddress_excluded") List<VirtualAddress> excludedAddresses,
+      @SetBy("virtual_ipaddress") List<InetAddress> repeated,
+      @SetBy("virtual_routes") List<RouteSpec> routes,
+      @SetBy("virtual_rules") List<RuleSpec> rules,
       boolean accept,
-      int vipLeaseSeconds,
+      @SetBy("vip_lease") int vipLeaseSeconds,
       GarpSettings garp,
-      int garpExtraInterfaceSeconds) {
+      @SetBy("garp_extra_if") int garpExtraInterfaceSeconds) {
     /** Seconds of {@code vip_lease} where nothing is written. */
     public static final int VIP_LEASE_SECONDS = 10;
 
@@ -221,6 +222,20 @@ public record VrrpInstance(
       repeated = List.copyOf(repeated);
       routes = List.copyOf(routes);
       rules = List.copyOf(rules);
+    }
+
+    /** The same with other addresses outside its adverts. */
+    public Held withExcluded(List<VirtualAddress> others) {
+      return new Held(
+          addresses,
+          others,
+          repeated,
+          routes,
+          rules,
+          accept,
+          vipLeaseSeconds,
+          garp,
+          garpExtraInterfaceSeconds);
     }
   }
 }

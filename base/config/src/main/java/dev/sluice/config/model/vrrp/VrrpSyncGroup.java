@@ -1,5 +1,6 @@
 package dev.sluice.config.model.vrrp;
 
+import dev.sluice.config.model.keyword.SetBy;
 import dev.sluice.config.model.track.Tracking;
 import java.util.List;
 
@@ -10,8 +11,8 @@ import java.util.List;
  */
 public record VrrpSyncGroup(
     String name,
-    List<String> members,
-    boolean trackingWeight,
+    @SetBy("group") List<String> members,
+    @SetBy("sync_group_tracking_weight") boolean trackingWeight,
     Tracking tracking,
     Notification notification) {
 

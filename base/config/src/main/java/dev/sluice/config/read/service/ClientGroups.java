@@ -2,13 +2,13 @@ package dev.sluice.config.read.service;
 
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.service.MarkMatch;
-import dev.sluice.config.read.BlockNames;
-import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.Context;
+import dev.sluice.config.table.Setting;
 import dev.sluice.config.table.Types;
+import dev.sluice.config.table.Values;
 import dev.sluice.config.text.Word;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Suggestion;
@@ -20,7 +20,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,16 +27,29 @@ import org.jspecify.annotations.Nullable;
  * the {@code allow} and {@code deny} of the services that name them.
  */
 public final class ClientGroups {
-  private static final String ALLOW = "allow_address_group";
-  private static final String DENY = "deny_address_group";
+  static final String ALLOW = "allow_address_group";
+  static final String DENY = "deny_address_group";
 
-  private final Map<String, Group> allowed = new LinkedHashMap<>();
-  private final Map<String, Group> denied = new LinkedHashMap<>();
+  /** The keywords of a virtual_server that name them. */
+  static final Block<Values> ROWS = Block.part();
+
+  static final Setting<Word> WADDR_GROUP_NAME =
+      ROWS.value("waddr_group_name", Types.samples(Types.word("NAME"), List.of(), List.of()))
+          .since("sluice")
+          .meaning("As allow, with the clients of an " + ALLOW + "; an empty one has no effect.");
+
+  static final Setting<Word> DADDR_GROUP_NAME =
+      ROWS.value("daddr_group_name", Types.samples(Types.word("NAME"), List.of(), List.of()))
+          .since("sluice")
+          .meaning("As deny, with the clients of a " + DENY + ".");
+
+  final Map<String, Group> allowed = new LinkedHashMap<>();
+  final Map<String, Group> denied = new LinkedHashMap<>();
 
   /** Those of one service. */
   record Lists(List<Net> allow, List<Net> deny) {}
 
-  private static final class Group {
+  static final class Group {
     final String name;
     final List<Net> nets = new ArrayList<>();
 
@@ -53,49 +65,7 @@ public final class ClientGroups {
     }
   }
 
-  static void blocks(Block<ConfigurationBuilder> root) {
-    block(root, ALLOW, b -> b.clientGroups.allowed, "waddr_group_name");
-    block(root, DENY, b -> b.clientGroups.denied, "daddr_group_name");
-  }
-
-  private static void block(
-      Block<ConfigurationBuilder> root,
-      String keyword,
-      Function<ConfigurationBuilder, Map<String, Group>> groups,
-      String user) {
-    root.namedLines(
-            keyword,
-            "NAME",
-            "NET|ADDRESS-LAST",
-            (b, args) -> {
-              Word name = BlockNames.claim(groups.apply(b).keySet(), args, keyword);
-              return name == null ? null : new Group(name.text());
-            },
-            ClientGroups::line,
-            (b, group, context) -> groups.apply(b).put(group.name, group))
-        .since("sluice")
-        .meaning("Clients for " + user + ", as in DPVS.");
-  }
-
-  /** The keywords of a virtual_server that name them. */
-  static void rows(Block<VirtualServerBuilder> table) {
-    table
-        .rowAt(
-            "waddr_group_name",
-            Types.samples(Types.text("NAME"), List.of(), List.of()),
-            (b, v, a) -> b.allowGroups.add(a.words().get(1)))
-        .since("sluice")
-        .meaning("As allow, with the clients of an " + ALLOW + "; an empty one has no effect.");
-    table
-        .rowAt(
-            "daddr_group_name",
-            Types.samples(Types.text("NAME"), List.of(), List.of()),
-            (b, v, a) -> b.denyGroups.add(a.words().get(1)))
-        .since("sluice")
-        .meaning("As deny, with the clients of a " + DENY + ".");
-  }
-
-  private static void line(Group group, Args args) {
+  static void line(Group group, Args args) {
     for (Word word = args.poll(); word != null; word = args.poll()) {
       group.written = true;
       List<Net> nets = parse(word.text());
@@ -126,7 +96,7 @@ public final class ClientGroups {
     }
     InetAddress first = AddressLiterals.parse(text.substring(0, dash));
     InetAddress last =
-        first == null ? null : VirtualServerGroups.rangeEnd(first, text.substring(dash + 1));
+        first == null ? null : ServiceSyntax.rangeEnd(first, text.substring(dash + 1));
     List<InetAddress> all =
         first == null || last == null ? null : LocalAddresses.between(first, last);
     return all == null
@@ -136,14 +106,14 @@ public final class ClientGroups {
 
   /** A service's own lists, with the clients of its IP version from the groups that it names. */
   Lists addTo(Lists own, VirtualServerBuilder b, boolean ipv4, Context context) {
-    if (b.allowGroups.isEmpty() && b.denyGroups.isEmpty()) {
+    if (!b.has(WADDR_GROUP_NAME) && !b.has(DADDR_GROUP_NAME)) {
       return own;
     }
     Set<Net> allow = new LinkedHashSet<>(own.allow);
     Set<Net> deny = new LinkedHashSet<>(own.deny);
-    List<Group> allowing = find(b.allowGroups, allowed, ALLOW, context);
+    List<Group> allowing = find(b.all(WADDR_GROUP_NAME), allowed, ALLOW, context);
     allowing.forEach(group -> allow.addAll(group.of(ipv4)));
-    for (Group group : find(b.denyGroups, denied, DENY, context)) {
+    for (Group group : find(b.all(DADDR_GROUP_NAME), denied, DENY, context)) {
       for (Net banned : group.of(ipv4)) {
         deny.add(banned);
         // In DPVS the deny list always wins; here a longer prefix does, unless it is denied, too.
@@ -160,7 +130,7 @@ public final class ClientGroups {
       context
           .diagnostics()
           .lint(
-              b.allowGroups.getFirst().at(),
+              b.all(WADDR_GROUP_NAME).getFirst().at(),
               "nobody-allowed",
               "the %s of virtual_server %s has no IPv%d client"
                   .formatted(ALLOW, b.label(), ipv4 ? 4 : 6),

@@ -1,10 +1,11 @@
 package dev.sluice.config.read.service;
 
+import static dev.sluice.config.read.service.FullNatKeywords.LADDR_GROUP_NAME;
+import static dev.sluice.config.read.service.FullNatKeywords.LOCAL_ADDRESS;
+
 import dev.sluice.config.model.forwarding.Forwarding;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.FullNat;
-import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
-import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Context;
 import dev.sluice.config.text.Word;
@@ -22,8 +23,8 @@ final class FullNatCompletion {
   private final FullNat ipv6;
 
   FullNatCompletion(ConfigurationBuilder config, Context context, VirtualServerBuilder b) {
-    Set<InetAddress> all = new LinkedHashSet<>(b.localAddresses);
-    for (Word name : b.localAddressGroups) {
+    Set<InetAddress> all = new LinkedHashSet<>(b.concat(LOCAL_ADDRESS));
+    for (Word name : b.all(LADDR_GROUP_NAME)) {
       LocalAddressGroup group = config.localAddressGroups.get(name.text());
       if (group != null) {
         all.addAll(group.addresses);
@@ -45,20 +46,14 @@ final class FullNatCompletion {
     for (InetAddress address : all) {
       (address instanceof Inet4Address ? four : six).add(address);
     }
-    ipv4 = of(List.copyOf(four), b);
-    ipv6 = of(List.copyOf(six), b);
-  }
-
-  private static FullNat of(List<InetAddress> addresses, VirtualServerBuilder b) {
-    return addresses.isEmpty() && b.tells == ClientAddress.HIDDEN
-        ? FullNat.PLAIN
-        : new FullNat(addresses, b.tells, b.trusted);
+    ipv4 = FullNatKeywords.build(b, four);
+    ipv6 = FullNatKeywords.build(b, six);
   }
 
   /** How packets reach a server. */
-  Forwarding to(InetAddress server, ForwardingMethod method, Tunnel tunnel) {
-    return method == ForwardingMethod.FULLNAT
+  Forwarding to(InetAddress server, LbKind.Value kind) {
+    return kind.method() == ForwardingMethod.FULLNAT
         ? Forwarding.by(server instanceof Inet4Address ? ipv4 : ipv6)
-        : Forwarding.by(method, tunnel);
+        : Forwarding.by(kind.method(), kind.tunnel());
   }
 }

@@ -1,5 +1,9 @@
 package dev.sluice.config.read.service;
 
+import static dev.sluice.config.read.service.FullNatKeywords.LADDR_GROUP_NAME;
+import static dev.sluice.config.read.service.FullNatKeywords.LOCAL_ADDRESS;
+import static dev.sluice.config.read.service.FullNatKeywords.PROXY_PROTOCOL;
+
 import dev.sluice.config.OwnAddress;
 import dev.sluice.config.PortRange;
 import dev.sluice.config.model.Configuration;
@@ -89,9 +93,9 @@ final class FullNatLint {
           "lb_kind DR, NAT or TUN");
       return;
     }
-    if (b.toldOtherwise != null) {
+    if (FullNatKeywords.isOverridden(b)) {
       diagnostics.lint(
-          b.tellsAt,
+          b.at(PROXY_PROTOCOL),
           "client-address-twice",
           "virtual_server "
               + b.label()
@@ -131,9 +135,9 @@ final class FullNatLint {
 
   /** laddr_group_name marks a file of DPVS, whose servers expect TOA. */
   private void checkToa(VirtualServerBuilder b, VirtualServer service) {
-    if (!b.localAddressGroups.isEmpty()
-        && b.tells == ClientAddress.HIDDEN
-        && !b.toaOff
+    if (b.has(LADDR_GROUP_NAME)
+        && b.get(PROXY_PROTOCOL) == ClientAddress.HIDDEN
+        && b.get(FullNatKeywords.TOA, true)
         && service.protocol() != Protocol.UDP) {
       diagnostics.info(
           b.at,
@@ -147,15 +151,15 @@ final class FullNatLint {
   }
 
   private void unused(VirtualServerBuilder b) {
-    if (b.tells != ClientAddress.HIDDEN) {
+    if (b.get(PROXY_PROTOCOL) != ClientAddress.HIDDEN) {
       diagnostics.lint(
-          b.tellsAt,
+          b.at(PROXY_PROTOCOL),
           "client-address-unused",
           "virtual_server " + b.label() + " has no server with lb_kind FNAT",
           "servers see the client's own address, and get nothing in front of its data",
           "lb_kind FNAT, or remove the line");
     }
-    if (!b.localAddresses.isEmpty() || !b.localAddressGroups.isEmpty()) {
+    if (b.has(LOCAL_ADDRESS) || b.has(LADDR_GROUP_NAME)) {
       diagnostics.lint(
           b.at,
           "local-address-unused",

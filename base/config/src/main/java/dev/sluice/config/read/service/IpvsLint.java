@@ -1,5 +1,7 @@
 package dev.sluice.config.read.service;
 
+import static dev.sluice.config.read.service.ServiceKeywords.MATCH;
+
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
@@ -134,7 +136,7 @@ public final class IpvsLint {
     if (limits.synProxy().wanted()) {
       ignored(b, "syn_proxy", "SYN cookies on the servers");
     }
-    if (limits.redispatch() && b.isRedispatchWritten()) {
+    if (limits.redispatch() && PoolPolicyKeywords.isRedispatchWritten(b)) {
       ignored(
           b.at,
           "virtual_server "
@@ -147,7 +149,7 @@ public final class IpvsLint {
     if (policy != null && policy.passive() > 0) {
       ignored(b, "passive_check", "a check in each real_server");
     }
-    if (!b.matches.isEmpty()) {
+    if (b.has(MATCH)) {
       ignored(b, "match", "a rule of nftables or iptables that sets the mark");
     }
   }
@@ -167,7 +169,10 @@ public final class IpvsLint {
   /** Nobody has asked for it, so it is said once, and is no problem of the daemon. */
   private void defaultRedispatch(ConfigurationBuilder config) {
     config.virtualServers.stream()
-        .filter(b -> b.server != null && b.server.limits().redispatch() && !b.isRedispatchWritten())
+        .filter(b ->
+            b.server != null
+                && b.server.limits().redispatch()
+                && !PoolPolicyKeywords.isRedispatchWritten(b))
         .findFirst()
         .ifPresent(b ->
             found.add(

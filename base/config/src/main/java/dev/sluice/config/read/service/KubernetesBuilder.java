@@ -6,6 +6,7 @@ import dev.sluice.config.model.service.Kubernetes.Method;
 import dev.sluice.config.model.service.Kubernetes.Pool;
 import dev.sluice.config.model.service.Kubernetes.Range;
 import dev.sluice.config.model.service.MarkMatch;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
@@ -292,7 +293,7 @@ public final class KubernetesBuilder {
       }
       InetAddress first = AddressLiterals.parse(text.substring(0, dash));
       InetAddress last =
-          first == null ? null : VirtualServerGroups.rangeEnd(first, text.substring(dash + 1));
+          first == null ? null : ServiceSyntax.rangeEnd(first, text.substring(dash + 1));
       Range range = first == null || last == null ? null : new Range(first, last, 0);
       return range != null && range.contains(range.last()) ? range : null;
     }
@@ -369,7 +370,10 @@ public final class KubernetesBuilder {
         .meaning(
             "Direct routing to nodes, full NAT to node ports, or full NAT to pods, unless an annotation says otherwise.");
     TABLE
-        .row("lb_algo", Types.oneOf(Schedulers.BY_NAME), (b, v) -> b.scheduler = v)
+        .row(
+            "lb_algo",
+            Types.oneOf(Types.themselves(VirtualServer.Scheduling.SCHEDULERS)),
+            (b, v) -> b.scheduler = v)
         .absentIsError()
         .since("sluice")
         .standard("wrr")

@@ -14,7 +14,16 @@ import org.jspecify.annotations.Nullable;
 /** {@code lb_kind}: {@code NAT}, {@code DR}, {@code FNAT}, {@code TUN [type …]}. */
 final class LbKind implements ValueType<LbKind.Value> {
   /** A method, and how it wraps. */
-  record Value(ForwardingMethod method, Tunnel tunnel) {}
+  record Value(ForwardingMethod method, Tunnel tunnel) {
+    static Value of(ForwardingMethod method) {
+      return new Value(method, Tunnel.ipip());
+    }
+
+    @Override
+    public String toString() {
+      return method.keyword();
+    }
+  }
 
   private static final List<String> NAMES = List.of("NAT", "DR", "TUN", "FNAT");
 
@@ -41,9 +50,9 @@ final class LbKind implements ValueType<LbKind.Value> {
               "only TUN has options");
     }
     return switch (word.text()) {
-      case "NAT" -> new Value(ForwardingMethod.NAT, Tunnel.ipip());
-      case "DR" -> new Value(ForwardingMethod.DR, Tunnel.ipip());
-      case "FNAT" -> new Value(ForwardingMethod.FULLNAT, Tunnel.ipip());
+      case "NAT" -> Value.of(ForwardingMethod.NAT);
+      case "DR" -> Value.of(ForwardingMethod.DR);
+      case "FNAT" -> Value.of(ForwardingMethod.FULLNAT);
       case "TUN" -> tunnel(args);
       default -> {
         args.invalid(
@@ -58,7 +67,7 @@ final class LbKind implements ValueType<LbKind.Value> {
     };
   }
 
-  private static final Value IPIP = new Value(ForwardingMethod.TUN, Tunnel.ipip());
+  private static final Value IPIP = Value.of(ForwardingMethod.TUN);
 
   /** The options of TUN. A fault leaves a plain tunnel, as with keepalived, and not NAT. */
   private static Value tunnel(Args args) {

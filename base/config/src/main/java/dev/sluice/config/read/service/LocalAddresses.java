@@ -2,10 +2,7 @@ package dev.sluice.config.read.service;
 
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
-import dev.sluice.config.table.Block;
-import dev.sluice.config.table.Types;
 import dev.sluice.config.table.ValueType;
-import dev.sluice.config.text.LineReader;
 import dev.sluice.config.text.Word;
 import java.math.BigInteger;
 import java.net.InetAddress;
@@ -19,39 +16,6 @@ import org.jspecify.annotations.Nullable;
 final class LocalAddresses implements ValueType<List<InetAddress>> {
   /** As many as DPVS takes in one range. */
   private static final int MOST = 255;
-
-  /** Ranges are the one way in which a short text from outside can become a large service. */
-  private static final int MOST_FROM_OUTSIDE = 1024;
-
-  /** The keywords of a virtual_server that name them. */
-  static void rows(Block<VirtualServerBuilder> table) {
-    table
-        .rowAt("local_address", new LocalAddresses(), LocalAddresses::add)
-        .since("sluice")
-        .standard("a virtual address on the way to the server, else the director's own")
-        .fromOutside()
-        .meaning(
-            "With lb_kind FNAT: the source addresses of packets to the servers; may be"
-                + " repeated. Each supports about 36,000 connections per server.");
-    table
-        .rowAt(
-            "laddr_group_name",
-            Types.samples(Types.text("NAME"), List.of(), List.of()),
-            (b, v, a) -> b.localAddressGroups.add(a.words().get(1)))
-        .since("sluice")
-        .meaning("The same, by the name of a local_address_group.");
-  }
-
-  private static void add(VirtualServerBuilder b, List<InetAddress> addresses, Args args) {
-    b.localAddresses.addAll(addresses);
-    LineReader reader = args.context().reader();
-    if (reader.isFromOutside() && b.localAddresses.size() > MOST_FROM_OUTSIDE) {
-      reader.refuse(
-          args.at(),
-          "there are more than " + MOST_FROM_OUTSIDE + " local addresses",
-          "write this service into the configuration file");
-    }
-  }
 
   @Override
   public String syntax() {
@@ -87,8 +51,7 @@ final class LocalAddresses implements ValueType<List<InetAddress>> {
           "ADDRESS or ADDRESS-LAST: 192.0.2.5, 192.0.2.8-11");
       return null;
     }
-    InetAddress last =
-        dash < 0 ? first : VirtualServerGroups.rangeEnd(first, text.substring(dash + 1));
+    InetAddress last = dash < 0 ? first : ServiceSyntax.rangeEnd(first, text.substring(dash + 1));
     List<InetAddress> all = last == null ? null : between(first, last);
     if (all == null) {
       args.invalid(

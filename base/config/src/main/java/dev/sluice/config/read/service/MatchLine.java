@@ -4,7 +4,6 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.MarkMatch;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
-import dev.sluice.config.table.Block;
 import dev.sluice.config.table.ValueType;
 import dev.sluice.config.text.Word;
 import java.net.InetAddress;
@@ -24,15 +23,8 @@ final class MatchLine {
   private final int[] sourcePorts = {0, 65535};
   private final int[] ports = {0, 65535};
 
-  static void row(Block<VirtualServerBuilder> table) {
-    table
-        .row("match", new Syntax(), (b, v) -> b.matches.add(v))
-        .since("sluice")
-        .meaning("Packets that are treated as having the service's firewall mark.");
-  }
-
   /** As documented; every line is read by an object of its own. */
-  private static final class Syntax implements ValueType<MarkMatch> {
+  static final class Syntax implements ValueType<MarkMatch> {
     @Override
     public String syntax() {
       return SYNTAX;

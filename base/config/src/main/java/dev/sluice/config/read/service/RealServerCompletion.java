@@ -1,16 +1,20 @@
 package dev.sluice.config.read.service;
 
+import static dev.sluice.config.read.service.FullNatKeywords.PROXY_PROTOCOL;
+import static dev.sluice.config.read.service.RealServerKeywords.LVS_METHOD;
+import static dev.sluice.config.read.service.ServiceKeywords.PROTOCOL;
+
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.model.check.Checker;
-import dev.sluice.config.model.forwarding.Forwarding;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
-import dev.sluice.config.model.forwarding.Tunnel;
+import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.ServerSource;
 import dev.sluice.config.model.service.VirtualServerGroup;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.address.LinkLocalLint;
-import dev.sluice.config.read.check.CheckSettings;
+import dev.sluice.config.read.check.CheckTarget;
 import dev.sluice.config.read.check.CheckerCompletion;
 import dev.sluice.config.read.script.Scripts;
 import dev.sluice.config.table.Context;
@@ -38,7 +42,8 @@ final class RealServerCompletion {
     this.diagnostics = context.diagnostics();
     this.scripts = scripts;
     this.machine = context.environment();
-    this.checkers = new CheckerCompletion(config, context, scripts);
+    this.checkers =
+        new CheckerCompletion(config.trackFiles, config.bfds, config.certificate, context, scripts);
   }
 
   /** What tells the real servers of a service apart. */
@@ -47,19 +52,21 @@ final class RealServerCompletion {
   /**
    * The real servers of a virtual server.
    *
-   * @param alerts whether mail tells of those that do not say so themselves
    * @param sources gets the blocks that stand for servers which are looked up
    */
   List<RealServer> complete(
-      VirtualServerBuilder b, ServiceAddresses front, boolean alerts, List<ServerSource> sources) {
+      VirtualServerBuilder b,
+      ServiceAddresses front,
+      FullNatCompletion fullNat,
+      List<ServerSource> sources) {
     List<RealServer> result = new ArrayList<>(b.reals.size());
     Map<Endpoint, RealServerBuilder> seen = HashMap.newHashMap(b.reals.size());
     for (RealServerBuilder r : b.reals) {
-      RealServer real = real(b, front, r, alerts);
+      RealServer real = real(b, front, r, fullNat);
       if (real == null) {
         continue;
       }
-      ServerSource.Origin origin = r.written().origin;
+      ServerSource.Origin origin = r.origin;
       if (origin != null) {
         sources.add(source(origin, real, r));
         continue;
@@ -107,9 +114,12 @@ final class RealServerCompletion {
   }
 
   private @Nullable RealServer real(
-      VirtualServerBuilder b, ServiceAddresses front, RealServerBuilder r, boolean alerts) {
-    ForwardingMethod method =
-        r.method != null ? r.method : b.method != null ? b.method : ForwardingMethod.NAT;
+      VirtualServerBuilder b,
+      ServiceAddresses front,
+      RealServerBuilder r,
+      FullNatCompletion fullNat) {
+    LbKind.Value kind = r.get(LVS_METHOD);
+    ForwardingMethod method = kind.method();
     int port = r.port;
     boolean direct = method == ForwardingMethod.DR || method == ForwardingMethod.TUN;
     if (!method.crossesFamilies() && r.address instanceof Inet4Address != front.ipv4()) {
@@ -157,46 +167,34 @@ final class RealServerCompletion {
             "write the port of the group, or none; with NAT it may differ");
       }
     }
-    CheckerCompletion.Checkers checks = checkers.complete(b, r, port == 0 ? firstPort(b) : port);
-    RealServerBuilder.Details details = r.written();
-    return new RealServer(
-        r.address,
-        port,
-        r.weight != null ? r.weight : b.weight,
-        way(b, r.address, method, details.tunnel != null ? details.tunnel : b.tunnel),
-        details.upperThreshold == 0 && details.lowerThreshold == 0
-            ? RealServer.Thresholds.none()
-            : new RealServer.Thresholds(details.upperThreshold, details.lowerThreshold),
-        r.inhibitOnFailure != null ? r.inhibitOnFailure : b.inhibitOnFailure,
-        CheckSettings.resolve(r.checkSettings, b.checkSettings).startsDown(),
-        checks.checkers(),
-        checks.bfdChecks(),
-        scripts.notification(
-            details.notifyUp,
-            details.notifyDown,
-            details.smtpAlert != null ? details.smtpAlert : alerts,
-            details.snmpName),
-        null,
-        details.name);
+    CheckerCompletion.Checkers checks =
+        checkers.complete(r.takeCheckers(), target(b, r.address, port, method));
+    return RealServerKeywords.build(r, port, fullNat.to(r.address, kind), checks, scripts);
   }
 
-  /** How packets reach a server of a service. */
-  static Forwarding way(
-      VirtualServerBuilder b, InetAddress server, ForwardingMethod method, Tunnel tunnel) {
-    return b.fullNat == null ? Forwarding.by(method, tunnel) : b.fullNat.to(server, method, tunnel);
-  }
-
-  /** The port at which a server without one is checked: of the group's first entry. */
-  private int firstPort(VirtualServerBuilder b) {
-    if (b.head instanceof VirtualServerBuilder.Head.Group(String name)) {
-      VirtualServerGroups.Builder group = config.serverGroups.get(name);
-      if (group != null
-          && !group.entries.isEmpty()
-          && group.entries.getFirst()
-              instanceof VirtualServerGroup.Entry.Range(var _, var _, int port)) {
-        return port;
-      }
+  /** The checks of a group's server take the address and the port of its first entry. */
+  private CheckTarget target(
+      VirtualServerBuilder b, InetAddress server, int port, ForwardingMethod method) {
+    InetAddress vip =
+        b.head instanceof VirtualServerBuilder.Head.Address head ? head.address() : null;
+    int checked = port;
+    if (b.head instanceof VirtualServerBuilder.Head.Group(String name)
+        && config.serverGroups.get(name) instanceof ServiceGroupBuilder group
+        && group.entries.getFirst() instanceof VirtualServerGroup.Entry.Range first) {
+      vip = first.first();
+      checked = port == 0 ? first.port() : port;
     }
-    return 0;
+    // Where clients come with a PROXY header, the server takes nobody without one.
+    boolean header =
+        method == ForwardingMethod.FULLNAT
+            && b.get(PROTOCOL) == Protocol.TCP
+            && b.get(PROXY_PROTOCOL).isHeader();
+    return new CheckTarget(
+        server,
+        checked,
+        method,
+        vip,
+        header ? b.get(PROXY_PROTOCOL) : ClientAddress.HIDDEN,
+        List.of());
   }
 }

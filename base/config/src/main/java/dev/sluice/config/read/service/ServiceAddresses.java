@@ -1,6 +1,8 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.forwarding.ForwardingMethod;
+import static dev.sluice.config.read.service.RealServerKeywords.LVS_METHOD;
+import static dev.sluice.config.read.service.ServiceKeywords.IP_FAMILY;
+
 import dev.sluice.config.model.service.VirtualServerGroup;
 import dev.sluice.config.model.service.VirtualServerGroup.Entry;
 import dev.sluice.config.read.ConfigurationBuilder;
@@ -30,7 +32,7 @@ record ServiceAddresses(List<Entry.Range> ranges, boolean marks, boolean ipv4) {
           new ServiceAddresses(List.of(new Entry.Range(address, address, port)), false, ipv4);
       case VirtualServerBuilder.Head.Mark _ -> new ServiceAddresses(List.of(), true, ipv4);
       case VirtualServerBuilder.Head.Group(String name) -> {
-        VirtualServerGroups.Builder group = config.serverGroups.get(name);
+        ServiceGroupBuilder group = config.serverGroups.get(name);
         yield group == null
             ? new ServiceAddresses(List.of(), false, ipv4)
             : of(group.build(), ipv4);
@@ -77,12 +79,11 @@ record ServiceAddresses(List<Entry.Range> ranges, boolean marks, boolean ipv4) {
     if (b.head instanceof VirtualServerBuilder.Head.Address(var address, int _)) {
       return address instanceof Inet4Address;
     }
-    if (b.family != 0) {
-      return b.family == 4;
+    if (b.has(IP_FAMILY)) {
+      return b.get(IP_FAMILY) == 4;
     }
     for (RealServerBuilder real : b.reals) {
-      ForwardingMethod method = real.method != null ? real.method : b.method;
-      if (method == null || !method.crossesFamilies()) {
+      if (!real.get(LVS_METHOD).method().crossesFamilies()) {
         return real.address instanceof Inet4Address;
       }
     }

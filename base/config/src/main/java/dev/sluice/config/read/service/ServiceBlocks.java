@@ -1,10 +1,15 @@
 package dev.sluice.config.read.service;
 
+import static dev.sluice.config.read.service.ClientGroups.DADDR_GROUP_NAME;
+import static dev.sluice.config.read.service.ClientGroups.WADDR_GROUP_NAME;
+
 import dev.sluice.config.read.BlockNames;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.check.SslBuilder;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.text.Word;
+import java.util.Map;
+import java.util.function.Function;
 
 /** Blocks of the outermost level about balanced services and their connections. */
 public final class ServiceBlocks {
@@ -18,7 +23,7 @@ public final class ServiceBlocks {
             "virtual_server",
             "ADDRESS [PORT]|fwmark N|group NAME",
             VirtualServerTable.TABLE,
-            (b, args) -> VirtualServerTable.open(args),
+            (b, args) -> VirtualServerTable.open(b.global, args),
             (b, child, context) -> b.virtualServers.add(child))
         .fromOutside()
         .meaning("A balanced service.");
@@ -28,7 +33,7 @@ public final class ServiceBlocks {
             "ADDRESS [PORT]|ADDRESS-LAST [PORT]|ADDRESS/LENGTH [PORT]|fwmark N",
             (b, args) -> {
               Word name = BlockNames.claim(b.serverGroups.keySet(), args, "virtual_server_group");
-              return name == null ? null : new VirtualServerGroups.Builder(name.text(), name.at());
+              return name == null ? null : new ServiceGroupBuilder(name.text(), name.at());
             },
             VirtualServerGroups::line,
             (b, child, context) -> {
@@ -64,7 +69,8 @@ public final class ServiceBlocks {
         .meaning(
             "Addresses for laddr_group_name, as in Alibaba's LVS and DPVS. If a device is"
                 + " given, sluice adds the address to it.");
-    ClientGroups.blocks(root);
+    clientGroup(root, ClientGroups.ALLOW, b -> b.clientGroups.allowed, WADDR_GROUP_NAME.name());
+    clientGroup(root, ClientGroups.DENY, b -> b.clientGroups.denied, DADDR_GROUP_NAME.name());
     root.block(
             "SSL",
             "",
@@ -87,5 +93,24 @@ public final class ServiceBlocks {
             (b, child, context) -> {})
         .since("sluice")
         .meaning("Synchronizes connections between directors, so that they survive a failover.");
+  }
+
+  private static void clientGroup(
+      Block<ConfigurationBuilder> root,
+      String keyword,
+      Function<ConfigurationBuilder, Map<String, ClientGroups.Group>> groups,
+      String user) {
+    root.namedLines(
+            keyword,
+            "NAME",
+            "NET|ADDRESS-LAST",
+            (b, args) -> {
+              Word name = BlockNames.claim(groups.apply(b).keySet(), args, keyword);
+              return name == null ? null : new ClientGroups.Group(name.text());
+            },
+            ClientGroups::line,
+            (b, group, context) -> groups.apply(b).put(group.name, group))
+        .since("sluice")
+        .meaning("Clients for " + user + ", as in DPVS.");
   }
 }

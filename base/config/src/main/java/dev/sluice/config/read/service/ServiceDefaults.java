@@ -1,14 +1,27 @@
 package dev.sluice.config.read.service;
 
+import static dev.sluice.config.read.check.PaceKeywords.CONNECT_TIMEOUT;
+import static dev.sluice.config.read.check.PaceKeywords.DELAY_LOOP;
+import static dev.sluice.config.read.service.LimitKeywords.LOST_SERVER;
+import static dev.sluice.config.read.service.PoolPolicyKeywords.REDISPATCH;
+import static dev.sluice.config.read.service.SchedulingKeywords.OPS;
+import static dev.sluice.config.read.service.SchedulingKeywords.PERSISTENCE_ENGINE;
+import static dev.sluice.config.read.service.ServiceKeywords.AUTO_CHECK;
+import static dev.sluice.config.read.service.ServiceKeywords.LB_ALGO;
+import static dev.sluice.config.read.service.ServiceKeywords.PROTOCOL;
+
 import dev.sluice.config.model.forwarding.ConnectionLimits.LostServer;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.read.ConfigurationBuilder;
+import dev.sluice.config.read.check.AutomaticChecks;
 import dev.sluice.config.read.check.CheckerBuilder;
 import dev.sluice.config.table.Context;
+import java.time.Duration;
 
 /** The defaults of a {@code virtual_server} in a cluster, and {@code auto_check}. */
 final class ServiceDefaults {
   private static final String SCHEDULER = "wlc";
+  private static final Duration CHECK_TIME = Duration.ofSeconds(2);
 
   private ServiceDefaults() {}
 
@@ -20,40 +33,34 @@ final class ServiceDefaults {
     boolean inCluster = config.cluster != null;
     if (inCluster) {
       // Both keywords work only with UDP.
-      Protocol protocol = b.ops || b.persistenceEngine != null ? Protocol.UDP : Protocol.TCP;
-      if (b.protocol == null
-          && front.addresses()
-          && context.useDefault(b, "protocol", protocol.name())) {
-        b.protocol = protocol;
+      boolean udpOnly = b.get(OPS) || b.has(PERSISTENCE_ENGINE);
+      if (front.addresses()) {
+        context.useDefault(b, PROTOCOL, udpOnly ? Protocol.UDP : Protocol.TCP);
       }
       if (config.siteDefaults != null) {
         config.siteDefaults.apply(b, front, context);
       }
-      if (b.scheduler == null && context.useDefault(b, "lb_algo", SCHEDULER)) {
-        b.scheduler = SCHEDULER;
+      context.useDefault(b, LB_ALGO, SCHEDULER);
+      boolean tcp = (b.has(PROTOCOL) || !front.addresses()) && b.carriesTcp();
+      if (tcp && !b.hasStandbys()) {
+        context.useDefault(b, REDISPATCH, true);
       }
-      boolean tcp = (b.protocol != null || !front.addresses()) && b.carriesTcp();
-      if (tcp && b.redispatchAt == null && !b.hasStandbys()) {
-        b.redispatch = context.useDefault(b, "redispatch", "on");
+      if (tcp && !setsExpireNodest(config)) {
+        context.useDefault(b, LOST_SERVER, LostServer.GRACEFUL);
       }
-      if (tcp
-          && b.lostServer == LostServer.STANDARD
-          && !setsExpireNodest(config)
-          && context.useDefault(b, "lost_server", "graceful")) {
-        b.lostServer = LostServer.GRACEFUL;
-      }
-      b.checkSettings().applyClusterDefaults(b, context);
+      context.useDefault(b, DELAY_LOOP, CHECK_TIME);
+      context.useDefault(b, CONNECT_TIMEOUT, CHECK_TIME);
     }
-    boolean wanted = b.autoCheck != null ? b.autoCheck : inCluster;
-    boolean udp = b.protocol == Protocol.UDP;
-    if (wanted && (udp || b.protocol == Protocol.TCP) && front.addresses() && !front.allPorts()) {
-      CheckerBuilder.Kind kind = udp ? CheckerBuilder.Kind.UDP : CheckerBuilder.Kind.TCP;
+    Protocol protocol = b.written(PROTOCOL);
+    boolean udp = protocol == Protocol.UDP;
+    if (b.get(AUTO_CHECK, inCluster)
+        && (udp || protocol == Protocol.TCP)
+        && front.addresses()
+        && !front.allPorts()) {
       for (RealServerBuilder real : b.reals) {
         boolean hasPort = real.port != 0 || !front.marks();
         CheckerBuilder check =
-            hasPort && !real.checked
-                ? CheckerBuilder.automatic(kind, real, real.at, context)
-                : null;
+            hasPort && !real.checked ? AutomaticChecks.ofServer(real, udp, context) : null;
         if (check != null) {
           real.add(check);
         }

@@ -1,5 +1,15 @@
 package dev.sluice.config.read.service;
 
+import static dev.sluice.config.read.service.PoolKeywords.SORRY_SERVER;
+import static dev.sluice.config.read.service.PoolPolicyKeywords.REDISPATCH;
+import static dev.sluice.config.read.service.RealServerKeywords.SERVER_WEIGHT;
+import static dev.sluice.config.read.service.SchedulingKeywords.OPS;
+import static dev.sluice.config.read.service.SchedulingKeywords.PERSISTENCE_TIMEOUT;
+import static dev.sluice.config.read.service.SchedulingKeywords.SCHEDULER_FLAGS;
+import static dev.sluice.config.read.service.ServiceKeywords.AUTO_CHECK;
+import static dev.sluice.config.read.service.ServiceKeywords.LB_ALGO;
+import static dev.sluice.config.read.service.ServiceKeywords.LB_KIND;
+
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
@@ -7,7 +17,7 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.read.ConfigurationBuilder;
-import dev.sluice.config.read.check.CheckerBuilder;
+import dev.sluice.config.read.check.CheckKind;
 import dev.sluice.config.table.Context;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.config.text.TextSpan;
@@ -26,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class ServiceLint {
   /** The keywords that ask for a check. */
   private static final Set<String> CHECKS =
-      Arrays.stream(CheckerBuilder.Kind.values())
+      Arrays.stream(CheckKind.values())
           .map(kind -> kind.keyword)
           .collect(Collectors.toUnmodifiableSet());
 
@@ -136,13 +146,14 @@ public final class ServiceLint {
     boolean checked = false;
     boolean any = false;
     boolean drained = false;
+    PoolKeywords.Sorry sorry = b.find(SORRY_SERVER);
     for (RealServerBuilder real : b.reals) {
       checked |= real.checked || context.hasFailed(real, CHECKS);
-      drained |= (real.weight == null ? b.weight : real.weight) == 0;
-      any |= (real.weight == null ? b.weight : real.weight) > 0;
-      if (b.sorryAddress != null
-          && real.address.equals(b.sorryAddress)
-          && (b.sorryPort == 0 || real.port == 0 || real.port == b.sorryPort)) {
+      drained |= real.get(SERVER_WEIGHT) == 0;
+      any |= real.get(SERVER_WEIGHT) > 0;
+      if (sorry != null
+          && real.address.equals(sorry.address())
+          && (sorry.port() == 0 || real.port == 0 || real.port == sorry.port())) {
         diagnostics.lint(
             real.at,
             "real-is-sorry",
@@ -162,7 +173,7 @@ public final class ServiceLint {
     if (drained && any) {
       refusals(b);
     }
-    if (b.ops && (b.method == null || b.method == ForwardingMethod.NAT)) {
+    if (b.get(OPS) && b.get(LB_KIND).method() == ForwardingMethod.NAT) {
       diagnostics.lint(
           b.at,
           "ops-nat",
@@ -174,19 +185,19 @@ public final class ServiceLint {
     if (!checked) {
       redispatchWithoutCheck(b);
     }
-    return !b.reals.isEmpty() && !checked && !Boolean.FALSE.equals(b.autoCheck);
+    return !b.reals.isEmpty() && !checked && b.get(AUTO_CHECK, true);
   }
 
   private void redispatchWithoutCheck(VirtualServerBuilder b) {
     VirtualServer server = b.server;
     if (server != null
-        && b.isRedispatchWritten()
+        && PoolPolicyKeywords.isRedispatchWritten(b)
         && server.limits().redispatch()
         && server.realServers().stream()
             .anyMatch(real ->
-                !real.forwarding().method().translates() || !b.persistenceTimeout.isZero())) {
+                !real.forwarding().method().translates() || !b.get(PERSISTENCE_TIMEOUT).isZero())) {
       diagnostics.lint(
-          b.redispatchAt,
+          b.at(REDISPATCH),
           "redispatch",
           "redispatch needs a health check with DR, tunnels or persistence",
           "no server is paused, so no connection moves",
@@ -196,10 +207,10 @@ public final class ServiceLint {
 
   /** The hash leads a client to its server, whether that takes new ones or not. */
   private void refusals(VirtualServerBuilder b) {
-    String scheduler = b.scheduler == null ? "" : b.scheduler;
+    String scheduler = b.get(LB_ALGO);
     boolean hashes = scheduler.equals("sh") || scheduler.equals("mh");
     if (hashes
-        && b.schedulerFlags.stream()
+        && b.all(SCHEDULER_FLAGS).stream()
             .noneMatch(f -> f.equals("flag-1") || f.endsWith("-fallback"))) {
       diagnostics.lint(
           b.at,

@@ -1,6 +1,14 @@
 package dev.sluice.config.read.service;
 
 import static dev.sluice.config.read.global.GlobalLvsKeywords.LVS_PLANE;
+import static dev.sluice.config.read.service.PoolKeywords.SORRY_SERVER;
+import static dev.sluice.config.read.service.PoolKeywords.SORRY_SERVER_LVS_METHOD;
+import static dev.sluice.config.read.service.RealServerKeywords.LVS_METHOD;
+import static dev.sluice.config.read.service.SchedulingKeywords.SCHEDULER_FLAGS;
+import static dev.sluice.config.read.service.ServiceKeywords.LB_ALGO;
+import static dev.sluice.config.read.service.ServiceKeywords.LB_KIND;
+import static dev.sluice.config.read.service.ServiceKeywords.MATCH;
+import static dev.sluice.config.read.service.ServiceKeywords.PROTOCOL;
 
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
@@ -118,33 +126,26 @@ public record SiteDefaults(
       return;
     }
     for (RealServerBuilder real : b.reals) {
-      if (real.method == null
-          && real.written().origin == null
-          && isRemote(real.address)
-          && context.useDefault(real, "lvs_method", remote.keyword())) {
-        real.method = remote;
+      if (real.origin == null && isRemote(real.address)) {
+        context.useDefault(real, LVS_METHOD, LbKind.Value.of(remote));
       }
     }
-    if (b.sorryAddress != null
-        && b.sorryMethod == null
-        && others.stream().anyMatch(network -> network.contains(b.sorryAddress))
-        && isRemote(b.sorryAddress)
-        && context.useDefault(b, "sorry_server_lvs_method", remote.keyword())) {
-      b.sorryMethod = remote;
+    PoolKeywords.Sorry sorry = b.find(SORRY_SERVER);
+    if (sorry != null
+        && others.stream().anyMatch(network -> network.contains(sorry.address()))
+        && isRemote(sorry.address())) {
+      context.useDefault(b, SORRY_SERVER_LVS_METHOD, LbKind.Value.of(remote));
     }
   }
 
   private void applyAnnounced(VirtualServerBuilder b, Context context) {
-    String scheduler = ipvs ? "mh" : "maglev";
-    if (b.scheduler == null && context.useDefault(b, "lb_algo", scheduler)) {
-      b.scheduler = scheduler;
-      if (ipvs && b.schedulerFlags.isEmpty() && context.useDefault(b, "mh-fallback", "")) {
-        b.schedulerFlags.add("mh-fallback");
-      }
+    if (context.useDefault(b, LB_ALGO, ipvs ? "mh" : "maglev")
+        && ipvs
+        && !b.has(SCHEDULER_FLAGS)
+        && context.useDefault(b, "mh-fallback", "")) {
+      b.set(SCHEDULER_FLAGS, "mh-fallback");
     }
-    if (b.method == null && context.useDefault(b, "lb_kind", "DR")) {
-      b.method = ForwardingMethod.DR;
-    }
+    context.useDefault(b, LB_KIND, LbKind.Value.of(ForwardingMethod.DR));
   }
 
   /**
@@ -154,11 +155,12 @@ public record SiteDefaults(
    * @return null: the service's own method is kept
    */
   private @Nullable ForwardingMethod remoteMethod(VirtualServerBuilder b, boolean isAnnounced) {
-    boolean fullNat = !ipvs && b.protocol != Protocol.SCTP;
-    if (b.method == ForwardingMethod.DR) {
+    ForwardingMethod own = b.has(LB_KIND) ? b.get(LB_KIND).method() : null;
+    boolean fullNat = !ipvs && b.get(PROTOCOL) != Protocol.SCTP;
+    if (own == ForwardingMethod.DR) {
       return fullNat && !isAnnounced ? ForwardingMethod.FULLNAT : ForwardingMethod.TUN;
     }
-    return b.method == ForwardingMethod.NAT && fullNat ? ForwardingMethod.FULLNAT : null;
+    return own == ForwardingMethod.NAT && fullNat ? ForwardingMethod.FULLNAT : null;
   }
 
   private boolean isRemote(InetAddress server) {
@@ -179,7 +181,7 @@ public record SiteDefaults(
     return announced.stream()
         .anyMatch(vip ->
             front.ranges().stream().anyMatch(range -> covers(range, vip))
-                || b.matches.stream().anyMatch(match -> covers(match, vip)));
+                || b.all(MATCH).stream().anyMatch(match -> covers(match, vip)));
   }
 
   private static boolean covers(Range range, InetAddress vip) {

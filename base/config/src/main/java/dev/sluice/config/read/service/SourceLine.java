@@ -85,8 +85,9 @@ final class SourceLine {
     }
     boolean ipv6 = service.address() instanceof Inet6Address;
     var real =
-        new RealServerBuilder(ipv6 ? ANY_SERVER6 : ANY_SERVER, port.intValue(), args.line().kept());
-    real.details().origin =
+        new RealServerBuilder(
+            b, ipv6 ? ANY_SERVER6 : ANY_SERVER, port.intValue(), args.line().kept());
+    real.origin =
         new Origin(kind, name.text(), ipv6, nameserver, nameserverPort.intValue(), interval);
     return real;
   }

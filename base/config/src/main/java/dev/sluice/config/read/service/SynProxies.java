@@ -1,5 +1,7 @@
 package dev.sluice.config.read.service;
 
+import static dev.sluice.config.read.service.ServiceKeywords.PROTOCOL;
+
 import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.Forwarding;
 import dev.sluice.config.model.forwarding.Protocol;
@@ -7,8 +9,10 @@ import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer.SorryServer;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
+import dev.sluice.config.table.Setting;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.table.ValueType;
+import dev.sluice.config.table.Values;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.linux.Addresses;
 import java.net.Inet4Address;
@@ -19,26 +23,19 @@ import org.jspecify.annotations.Nullable;
 
 /** Services whose clients answer the director before a server hears of them. */
 final class SynProxies {
-  private SynProxies() {}
+  static final Block<Values> ROWS = Block.part();
 
-  /** The keyword of a virtual_server for it. */
-  static void rows(Block<VirtualServerBuilder> table) {
-    table
-        .rowAt(
-            "syn_proxy",
-            Types.optional(new When(), SynProxy.ON),
-            (b, v, a) -> {
-              b.synProxy = v;
-              b.synProxyAt = a.at();
-            })
-        .since("sluice")
-        .standard("off")
-        .fromOutside()
-        .meaning(
-            "With lb_kind NAT or FNAT and TCP: the director answers SYNs with cookies, and"
-                + " contacts a server only after the client completes the handshake. auto: only"
-                + " while more than RATE connections a second (1000) stay half open.");
-  }
+  private static final Setting<SynProxy> SYN_PROXY =
+      ROWS.value("syn_proxy", Types.optional(new When(), SynProxy.ON))
+          .byDefault(SynProxy.OFF)
+          .since("sluice")
+          .fromOutside()
+          .meaning(
+              "With lb_kind NAT or FNAT and TCP: the director answers SYNs with cookies, and"
+                  + " contacts a server only after the client completes the handshake. auto: only"
+                  + " while more than RATE connections a second (1000) stay half open.");
+
+  private SynProxies() {}
 
   /** {@code on}, {@code off}, or {@code auto [RATE]}. */
   private static final class When implements ValueType<SynProxy> {
@@ -81,12 +78,12 @@ final class SynProxies {
       @Nullable SorryServer sorry,
       boolean ipv4,
       Diagnostics diagnostics) {
-    if (b.synProxyAt == null || !b.synProxy.wanted()) {
+    if (!b.get(SYN_PROXY).wanted()) {
       return SynProxy.OFF;
     }
-    if (b.protocol != Protocol.TCP) {
+    if (b.get(PROTOCOL) != Protocol.TCP) {
       diagnostics.lint(
-          b.synProxyAt,
+          b.at(SYN_PROXY),
           "syn-proxy",
           "syn_proxy is for TCP, and virtual_server " + b.label() + " is not",
           "it stays off",
@@ -99,7 +96,7 @@ final class SynProxies {
       }
     }
     return sorry == null || fits(b, sorry.address(), sorry.forwarding(), ipv4, diagnostics)
-        ? b.synProxy
+        ? b.get(SYN_PROXY)
         : SynProxy.OFF;
   }
 
@@ -114,7 +111,7 @@ final class SynProxies {
       return true;
     }
     diagnostics.lint(
-        b.synProxyAt,
+        b.at(SYN_PROXY),
         "syn-proxy",
         "syn_proxy of virtual_server "
             + b.label()

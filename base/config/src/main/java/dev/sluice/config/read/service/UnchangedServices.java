@@ -2,11 +2,19 @@ package dev.sluice.config.read.service;
 
 import static dev.sluice.config.read.global.MailKeywords.SMTP_ALERT_CHECKER;
 import static dev.sluice.config.read.global.ProcessKeywords.CHECKER_LOG_ALL_FAILURES;
+import static dev.sluice.config.read.service.ClientGroups.DADDR_GROUP_NAME;
+import static dev.sluice.config.read.service.ClientGroups.WADDR_GROUP_NAME;
+import static dev.sluice.config.read.service.FullNatKeywords.LADDR_GROUP_NAME;
+import static dev.sluice.config.read.service.PoolKeywords.QUORUM_DOWN;
+import static dev.sluice.config.read.service.PoolKeywords.QUORUM_UP;
+import static dev.sluice.config.read.service.RealServerKeywords.NOTIFY_DOWN;
+import static dev.sluice.config.read.service.RealServerKeywords.NOTIFY_UP;
 
 import dev.sluice.config.model.check.ClientCertificate;
 import dev.sluice.config.model.service.Site;
-import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.read.ConfigurationBuilder;
+import dev.sluice.config.read.check.CheckerBuilder;
+import dev.sluice.config.read.check.CheckerCompletion;
 import dev.sluice.config.table.UnchangedBlocks;
 import dev.sluice.config.text.BlockLines;
 import dev.sluice.config.text.BlockLines.Place;
@@ -26,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * which there was no message but that they have no check.
  */
 public final class UnchangedServices implements UnchangedBlocks<VirtualServerBuilder> {
-  private final Map<VirtualServerBuilder.Head, Known> services;
+  private final Map<VirtualServerBuilder.Head, KnownService> services;
   private final @Nullable Defaults defaults;
   private boolean used;
 
@@ -51,21 +59,8 @@ public final class UnchangedServices implements UnchangedBlocks<VirtualServerBui
     }
   }
 
-  /**
-   * A virtual server of the earlier load.
-   *
-   * @param unchecked it has no health check
-   * @param other one with the same address and port, of another protocol
-   */
-  record Known(
-      VirtualServer server,
-      boolean unchecked,
-      boolean redispatchWritten,
-      BlockLines lines,
-      @Nullable Known other) {}
-
   private UnchangedServices(
-      Map<VirtualServerBuilder.Head, Known> services, @Nullable Defaults defaults) {
+      Map<VirtualServerBuilder.Head, KnownService> services, @Nullable Defaults defaults) {
     this.services = services;
     this.defaults = defaults;
   }
@@ -77,14 +72,18 @@ public final class UnchangedServices implements UnchangedBlocks<VirtualServerBui
 
   /** The virtual servers of this load, for the next one. */
   public static UnchangedServices of(ConfigurationBuilder config) {
-    Map<VirtualServerBuilder.Head, Known> services =
+    Map<VirtualServerBuilder.Head, KnownService> services =
         HashMap.newHashMap(config.virtualServers.size());
     for (VirtualServerBuilder b : config.virtualServers) {
       if (b.lines != null && b.completed != null && b.unremarkable) {
         services.put(
             b.head,
-            new Known(
-                b.completed, b.unchecked, b.isRedispatchWritten(), b.lines, services.get(b.head)));
+            new KnownService(
+                b.completed,
+                b.unchecked,
+                PoolPolicyKeywords.isRedispatchWritten(b),
+                b.lines,
+                services.get(b.head)));
       }
     }
     return new UnchangedServices(services, Defaults.of(config));
@@ -97,7 +96,7 @@ public final class UnchangedServices implements UnchangedBlocks<VirtualServerBui
 
   @Override
   public boolean repeat(VirtualServerBuilder builder, Place begin) {
-    for (Known k = services.get(builder.head); k != null; k = k.other()) {
+    for (KnownService k = services.get(builder.head); k != null; k = k.other()) {
       if (k.lines().passOver(begin)) {
         builder.lines = k.lines().at(begin);
         builder.known = k;
@@ -110,6 +109,29 @@ public final class UnchangedServices implements UnchangedBlocks<VirtualServerBui
 
   @Override
   public void remember(VirtualServerBuilder builder, BlockLines lines) {
-    builder.lines = builder.standsAlone() ? lines : null;
+    builder.lines = standsAlone(builder) ? lines : null;
+  }
+
+  /** Whether it is complete without scripts, groups and trackers, which are judged at each load. */
+  private static boolean standsAlone(VirtualServerBuilder b) {
+    if (!(b.head instanceof VirtualServerBuilder.Head.Address)
+        || b.has(QUORUM_UP)
+        || b.has(QUORUM_DOWN)
+        || b.has(LADDR_GROUP_NAME)
+        || b.has(WADDR_GROUP_NAME)
+        || b.has(DADDR_GROUP_NAME)) {
+      return false;
+    }
+    for (RealServerBuilder real : b.reals) {
+      if (real.has(NOTIFY_UP) || real.has(NOTIFY_DOWN) || real.origin != null) {
+        return false;
+      }
+      for (CheckerBuilder check : real.checkers()) {
+        if (!CheckerCompletion.standsAlone(check)) {
+          return false;
+        }
+      }
+    }
+    return true;
   }
 }

@@ -1,9 +1,24 @@
 package dev.sluice.config.read.service;
 
-import static dev.sluice.config.read.global.MailKeywords.SMTP_ALERT_CHECKER;
+import static dev.sluice.config.read.service.PoolKeywords.HYSTERESIS;
+import static dev.sluice.config.read.service.PoolKeywords.QUORUM;
+import static dev.sluice.config.read.service.PoolKeywords.QUORUM_DOWN;
+import static dev.sluice.config.read.service.PoolKeywords.QUORUM_UP;
+import static dev.sluice.config.read.service.PoolKeywords.SORRY_SERVER;
+import static dev.sluice.config.read.service.PoolKeywords.SORRY_SERVER_LVS_METHOD;
+import static dev.sluice.config.read.service.RealServerKeywords.LVS_METHOD;
+import static dev.sluice.config.read.service.SchedulingKeywords.OPS;
+import static dev.sluice.config.read.service.SchedulingKeywords.PERSISTENCE_TIMEOUT;
+import static dev.sluice.config.read.service.ServiceKeywords.HA_SUSPEND;
+import static dev.sluice.config.read.service.ServiceKeywords.IP_FAMILY;
+import static dev.sluice.config.read.service.ServiceKeywords.LB_ALGO;
+import static dev.sluice.config.read.service.ServiceKeywords.LB_KIND;
+import static dev.sluice.config.read.service.ServiceKeywords.MATCH;
+import static dev.sluice.config.read.service.ServiceKeywords.PROTOCOL;
+import static dev.sluice.config.read.service.ServiceKeywords.SERVICE_SMTP_ALERT;
+import static dev.sluice.config.read.service.ServiceKeywords.SERVICE_SNMP_NAME;
 
 import dev.sluice.config.model.forwarding.ConnectionLimits;
-import dev.sluice.config.model.forwarding.Forwarding;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.PoolPolicy;
@@ -11,12 +26,10 @@ import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.SelectedService;
 import dev.sluice.config.model.service.ServerNotification;
 import dev.sluice.config.model.service.ServerSource;
-import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.model.service.VirtualServerGroup;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.address.LinkLocalLint;
-import dev.sluice.config.read.check.CheckSettings;
 import dev.sluice.config.read.script.Scripts;
 import dev.sluice.config.table.Context;
 import dev.sluice.config.text.Diagnostics;
@@ -30,7 +43,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Virtual servers after reading: inheritance, corrections, cross checks. */
@@ -71,7 +84,7 @@ public final class VirtualServerCompletion {
               "virtual_server " + (selector == null ? server.key().toString() : b.label()),
               Diagnostics.position(b.at));
       if (selector != null) {
-        selected.add(new SelectedService(selector, server, b.matches));
+        selected.add(new SelectedService(selector, server, b.all(MATCH)));
         continue;
       }
       VirtualServer before = result.get(server.key());
@@ -83,7 +96,7 @@ public final class VirtualServerCompletion {
             "its real servers are merged into the first one",
             "put all real servers into one block",
             Diagnostics.first(context.positions().get("virtual_server " + server.key())));
-        if (b.reals.stream().anyMatch(r -> r.written().origin != null)) {
+        if (b.reals.stream().anyMatch(r -> r.origin != null)) {
           diagnostics.error(
               b.at,
               "server-source",
@@ -124,7 +137,7 @@ public final class VirtualServerCompletion {
       case VirtualServerBuilder.Head.Mark(long mark) ->
           new SelectedService.Selector.Mark(mark, family(b));
       case VirtualServerBuilder.Head.Group(String name) -> {
-        VirtualServerGroups.Builder group = config.serverGroups.get(name);
+        ServiceGroupBuilder group = config.serverGroups.get(name);
         if (group != null
             && group.build().size().compareTo(BigInteger.valueOf(VirtualServerGroup.MOST)) > 0) {
           diagnostics.error(
@@ -145,8 +158,8 @@ public final class VirtualServerCompletion {
 
   /** The IP version of a service that a mark selects: as written, else that of its first server. */
   private static int family(VirtualServerBuilder b) {
-    if (b.family != 0) {
-      return b.family;
+    if (b.has(IP_FAMILY)) {
+      return b.get(IP_FAMILY);
     }
     return !b.reals.isEmpty() && b.reals.get(0).address instanceof Inet4Address ? 4 : 6;
   }
@@ -184,14 +197,14 @@ public final class VirtualServerCompletion {
   private @Nullable VirtualServer virtualServer(VirtualServerBuilder b) {
     ServiceAddresses front = ServiceAddresses.of(config, b);
     ServiceDefaults.apply(b, front, config, context);
-    if (b.protocol == null && front.addresses()) {
+    if (!b.has(PROTOCOL) && front.addresses()) {
       diagnostics.error(
           b.at,
           "no-protocol",
           "virtual_server " + b.label() + context.hasNo(b, "protocol"),
-          "UDP is used",
+          b.get(PROTOCOL) + " is used",
           "protocol TCP");
-      b.protocol = Protocol.UDP;
+      b.set(PROTOCOL, b.get(PROTOCOL));
     }
     if (b.reals.isEmpty()) {
       diagnostics.error(
@@ -202,55 +215,53 @@ public final class VirtualServerCompletion {
           "real_server ADDRESS PORT { … }");
       return null;
     }
-    if (b.scheduler == null) {
+    if (!b.has(LB_ALGO)) {
       diagnostics.error(
           b.at,
           "no-scheduler",
           "virtual_server " + b.label() + context.hasNo(b, "lb_algo"),
-          "wlc is used",
+          b.get(LB_ALGO) + " is used",
           "lb_algo wrr");
-      b.scheduler = "wlc";
     }
-    if (b.method == null && methodNeeded(b)) {
+    if (!b.has(LB_KIND) && methodNeeded(b)) {
       diagnostics.error(
           b.at,
           "no-method",
           "virtual_server " + b.label() + context.hasNo(b, "lb_kind"),
-          "NAT is used",
+          b.get(LB_KIND) + " is used",
           "lb_kind DR");
     }
-    ForwardingMethod method = b.method == null ? ForwardingMethod.NAT : b.method;
-    b.method = method;
-    b.fullNat = new FullNatCompletion(config, context, b);
-    if (b.ops && front.addresses() && b.protocol != Protocol.UDP) {
-      diagnostics.error(b.opsAt, "ops", "one packet scheduling is for UDP", "ops is cleared", "");
-      b.ops = false;
+    ForwardingMethod method = b.get(LB_KIND).method();
+    var fullNat = new FullNatCompletion(config, context, b);
+    if (b.get(OPS) && front.addresses() && b.get(PROTOCOL) != Protocol.UDP) {
+      diagnostics.error(b.at(OPS), "ops", "one packet scheduling is for UDP", "ops is cleared", "");
+      b.set(OPS, false);
     }
-    if (b.haSuspend && front.marks()) {
+    if (b.get(HA_SUSPEND) && front.marks()) {
       diagnostics.error(
-          b.haSuspendAt,
+          b.at(HA_SUSPEND),
           "ha-suspend",
           "ha_suspend has no meaning with fwmark",
           "it is cleared",
           "");
-      b.haSuspend = false;
+      b.set(HA_SUSPEND, false);
     }
-    if (front.marks() && !front.addresses() && b.protocol != null) {
+    if (front.marks() && !front.addresses() && b.has(PROTOCOL)) {
       diagnostics.warning(
-          b.protocolAt,
+          b.lineAt(PROTOCOL),
           "fwmark-protocol",
           "an fwmark service has no protocol of its own",
           "it is ignored",
           "remove the line");
     }
-    if (front.allPorts() && b.persistenceTimeout.isZero()) {
+    if (front.allPorts() && b.get(PERSISTENCE_TIMEOUT).isZero()) {
       diagnostics.error(
           b.at,
           "all-ports",
           "port 0, all ports, needs persistence",
           "persistence_timeout 360 is used",
           "persistence_timeout SECONDS");
-      b.persistenceTimeout = Duration.ofMinutes(6);
+      b.set(PERSISTENCE_TIMEOUT, Duration.ofMinutes(6));
     }
     if (b.head instanceof VirtualServerBuilder.Head.Group(String name)
         && !method.crossesFamilies()
@@ -265,9 +276,9 @@ public final class VirtualServerCompletion {
           "a group and a virtual_server for each IP version");
     }
     loopback(b);
-    boolean alerts = b.smtpAlert != null ? b.smtpAlert : config.global.get(SMTP_ALERT_CHECKER);
+
     List<ServerSource> sources = new ArrayList<>();
-    List<RealServer> reals = servers.complete(b, front, alerts, sources);
+    List<RealServer> reals = servers.complete(b, front, fullNat, sources);
     quorum(b, reals, !sources.isEmpty());
     List<RealServer> kinds = new ArrayList<>(reals);
     sources.forEach(source -> kinds.add(source.template()));
@@ -280,36 +291,26 @@ public final class VirtualServerCompletion {
     int port = b.head instanceof VirtualServerBuilder.Head.Address named ? named.port() : 0;
     // The messages come in this order.
     ServerNotification notification =
-        scripts.notification(b.quorumUp, b.quorumDown, alerts, b.snmpName);
-    VirtualServer.SorryServer sorry = sorryServer(b, front, method, port);
-    ConnectionLimits limits = limits(b, SynProxies.of(b, kinds, sorry, front.ipv4(), diagnostics));
-    return new VirtualServer(
+        scripts.notification(
+            b.find(QUORUM_UP),
+            b.find(QUORUM_DOWN),
+            b.get(SERVICE_SMTP_ALERT),
+            b.find(SERVICE_SNMP_NAME));
+    VirtualServer.SorryServer sorry = sorryServer(b, front, fullNat, port);
+    ConnectionLimits.SynProxy synProxy = SynProxies.of(b, kinds, sorry, front.ipv4(), diagnostics);
+    ConnectionLimits limits =
+        LimitKeywords.build(b, hasIpv4Clients(b), synProxy, config.clientGroups, context);
+    PoolPolicy policy = PoolPolicyKeywords.build(b, sources, config.site, diagnostics);
+    return ServiceKeywords.build(
+        b,
         address,
         port,
-        b.protocol == null ? Protocol.UDP : b.protocol,
         b.head instanceof VirtualServerBuilder.Head.Mark(long mark) ? mark : 0,
-        new VirtualServer.Scheduling(
-            b.scheduler,
-            b.schedulerFlags,
-            b.ops,
-            b.hashed,
-            b.persistenceTimeout,
-            b.persistenceMask,
-            b.persistenceEngine),
-        Forwarding.by(method, b.tunnel),
-        new VirtualServer.Pool(
-            CheckSettings.resolve(b.checkSettings).startsDown(),
-            b.omega,
-            b.quorum,
-            b.hysteresis,
-            sorry,
-            b.sorryInhibit,
-            b.haSuspend,
-            poolPolicy(b, sources)),
+        SchedulingKeywords.build(b),
+        PoolKeywords.build(b, sorry, policy),
         limits,
         notification,
-        reals,
-        b.name);
+        reals);
   }
 
   private static final InetAddress ANY = InetAddress.ofLiteral("0.0.0.0");
@@ -317,130 +318,51 @@ public final class VirtualServerCompletion {
 
   private static boolean methodNeeded(VirtualServerBuilder b) {
     for (RealServerBuilder real : b.reals) {
-      if (real.method == null) {
+      if (!real.has(LVS_METHOD)) {
         return true;
       }
     }
-    return b.sorryAddress != null && b.sorryMethod == null;
+    return b.has(SORRY_SERVER) && !b.has(SORRY_SERVER_LVS_METHOD);
   }
 
   private VirtualServer.@Nullable SorryServer sorryServer(
-      VirtualServerBuilder b, ServiceAddresses front, ForwardingMethod method, int port) {
-    if (b.sorryAddress == null || b.sorryAt == null) {
+      VirtualServerBuilder b, ServiceAddresses front, FullNatCompletion fullNat, int port) {
+    PoolKeywords.Sorry sorry = b.find(SORRY_SERVER);
+    if (sorry == null) {
       return null;
     }
-    ForwardingMethod own = b.sorryMethod == null ? method : b.sorryMethod;
-    if (!own.crossesFamilies() && b.sorryAddress instanceof Inet4Address != front.ipv4()) {
+    LbKind.Value kind = b.get(SORRY_SERVER_LVS_METHOD);
+    ForwardingMethod own = kind.method();
+    if (!own.crossesFamilies() && sorry.address() instanceof Inet4Address != front.ipv4()) {
       diagnostics.error(
-          b.sorryAt.at(),
+          sorry.at(),
           "address-family",
-          "sorry_server " + Addresses.text(b.sorryAddress) + " is not of the family of its service",
+          "sorry_server "
+              + Addresses.text(sorry.address())
+              + " is not of the family of its service",
           "it is left out",
           "only lb_kind FNAT and TUN can cross families");
       return null;
     }
-    LinkLocalLint.lint(diagnostics, b.sorryAt.at(), "sorry_server", b.sorryAddress);
-    int sorryPort = b.sorryPort == 0 ? port : b.sorryPort;
-    if (!own.translates() && b.sorryPort != 0) {
-      Integer asked = front.otherPort(b.sorryPort);
+    LinkLocalLint.lint(diagnostics, sorry.at(), "sorry_server", sorry.address());
+    int sorryPort = sorry.port() == 0 ? port : sorry.port();
+    if (!own.translates() && sorry.port() != 0) {
+      Integer asked = front.otherPort(sorry.port());
       if (asked != null || front.marks()) {
         diagnostics.warning(
-            b.sorryAt.at(),
+            sorry.at(),
             "direct-port",
             "with "
                 + own
                 + " the port cannot change"
-                + (asked == null ? "" : ": " + b.sorryPort + " is not " + asked),
+                + (asked == null ? "" : ": " + sorry.port() + " is not " + asked),
             (asked == null ? "the client's" : asked) + " is used",
             "");
         sorryPort = port;
       }
     }
     return new VirtualServer.SorryServer(
-        b.sorryAddress,
-        sorryPort,
-        RealServerCompletion.way(
-            b, b.sorryAddress, own, b.sorryMethod == null ? b.tunnel : b.sorryTunnel));
-  }
-
-  private @Nullable PoolPolicy poolPolicy(VirtualServerBuilder b, List<ServerSource> sources) {
-    if (!b.slowStart.isZero() && UNWEIGHTED.contains(String.valueOf(b.scheduler))) {
-      diagnostics.lint(
-          b.at,
-          "slow-start-unweighted",
-          "slow_start changes weights, but lb_algo " + b.scheduler + " ignores weights",
-          "recovered servers get their whole share at once",
-          "lb_algo wrr, wlc, or another one with weights");
-    }
-    if (b.failOpen != null && b.sorryAddress != null) {
-      diagnostics.lint(
-          b.at,
-          "fail-open-and-sorry",
-          "fail_open and sorry_server both say where traffic goes when servers are down",
-          "fail_open takes precedence; the sorry server is only used if the quorum is"
-              + " lost without it",
-          "keep one of them");
-    }
-    int passive = b.passive > 0 && isIgnoredWithStandbys(b, b.at, "passive_check") ? 0 : b.passive;
-    Site.Tiers tiers = config.site == null ? null : config.site.tiers();
-    return b.slowStart.isZero()
-            && b.failOpen == null
-            && passive == 0
-            && sources.isEmpty()
-            && tiers == null
-        ? null
-        : new PoolPolicy(b.slowStart, b.failOpen, passive, sources, tiers);
-  }
-
-  /** Schedulers that treat all weights above 0 alike. */
-  private static final Set<String> UNWEIGHTED = Set.of("rr", "lc", "dh", "fo", "lblc", "lblcr");
-
-  private ConnectionLimits limits(VirtualServerBuilder b, ConnectionLimits.SynProxy synProxy) {
-    ClientGroups.Lists lists =
-        config.clientGroups.addTo(
-            new ClientGroups.Lists(ofFamily(b, b.allow, "allow"), ofFamily(b, b.deny, "deny")),
-            b,
-            hasIpv4Clients(b),
-            context);
-    ConnectionLimits limits =
-        new ConnectionLimits(
-            b.timeoutTcp,
-            b.timeoutTcpFin,
-            b.timeoutUdp,
-            b.lostServer,
-            lists.allow(),
-            lists.deny(),
-            b.newConnections,
-            synProxy,
-            new ConnectionLimits.Drain(b.drainIdle, b.drainUdp),
-            redispatches(b));
-    return limits.equals(ConnectionLimits.none()) ? ConnectionLimits.none() : limits;
-  }
-
-  private boolean redispatches(VirtualServerBuilder b) {
-    if (b.redispatch && !b.carriesTcp()) {
-      diagnostics.lint(
-          b.redispatchAt,
-          "redispatch",
-          "redispatch is for TCP, and virtual_server " + b.label() + " is not",
-          "it stays off",
-          "remove the line, or add 'protocol TCP'");
-      return false;
-    }
-    return b.redispatch && !isIgnoredWithStandbys(b, b.redispatchAt, "redispatch");
-  }
-
-  private boolean isIgnoredWithStandbys(
-      VirtualServerBuilder b, @Nullable TextSpan at, String keyword) {
-    if (b.hasStandbys()) {
-      diagnostics.lint(
-          at,
-          "fo-verdict-only",
-          keyword + " would send clients of virtual_server " + b.label() + " to a standby",
-          "it stays off: with lb_algo fo only the verdict of a check moves clients",
-          "remove the line; a shorter delay_loop makes the verdict come sooner");
-    }
-    return b.hasStandbys();
+        sorry.address(), sorryPort, fullNat.to(sorry.address(), kind));
   }
 
   /** Clients have the family of the service's address. */
@@ -452,25 +374,6 @@ public final class VirtualServerCompletion {
     };
   }
 
-  private List<ConnectionLimits.Net> ofFamily(
-      VirtualServerBuilder b, List<ConnectionLimits.Net> nets, String keyword) {
-    boolean ipv4 = hasIpv4Clients(b);
-    List<ConnectionLimits.Net> fit = new ArrayList<>();
-    for (ConnectionLimits.Net net : nets) {
-      if (net.address() instanceof Inet4Address == ipv4) {
-        fit.add(net);
-      } else {
-        diagnostics.error(
-            b.at,
-            "network-family",
-            keyword + " " + net + " of virtual_server " + b.label() + " is of the other IP version",
-            "it is left out",
-            "");
-      }
-    }
-    return fit;
-  }
-
   /**
    * Makes the quorum fit the weights; where {@code more} servers are looked up, any may be reached.
    */
@@ -479,36 +382,41 @@ public final class VirtualServerCompletion {
     for (RealServer real : reals) {
       total += real.weight();
     }
-    if (b.quorum == 1 && total == 0) {
+    TextSpan at = Objects.requireNonNullElse(b.lineAt(QUORUM), b.at);
+    int quorum = b.get(QUORUM);
+    int hysteresis = b.get(HYSTERESIS);
+    if (quorum == 1 && total == 0) {
       // That every weight is 0 has been reported.
       diagnostics.silently(Diagnostics.Effect.ERROR);
-    } else if (b.quorum > total) {
+    } else if (quorum > total) {
       long reduced = Math.max(1, total);
       diagnostics.warning(
-          b.quorumAt == null ? b.at : b.quorumAt,
+          at,
           "quorum-too-large",
-          "quorum " + b.quorum + " is more than the sum of weights, " + total,
+          "quorum " + quorum + " is more than the sum of weights, " + total,
           "it is reduced to " + reduced,
           "");
-      b.quorum = (int) reduced;
+      quorum = (int) reduced;
+      b.set(QUORUM, quorum);
     }
-    if (b.hysteresis >= b.quorum) {
-      if (b.hysteresis > 0) {
+    if (hysteresis >= quorum) {
+      if (hysteresis > 0) {
         diagnostics.error(
-            b.quorumAt == null ? b.at : b.quorumAt,
+            at,
             "hysteresis-too-large",
-            "hysteresis " + b.hysteresis + " is not less than quorum " + b.quorum,
-            (b.quorum - 1) + " is used",
+            "hysteresis " + hysteresis + " is not less than quorum " + quorum,
+            (quorum - 1) + " is used",
             "");
       }
-      b.hysteresis = b.quorum - 1;
+      hysteresis = quorum - 1;
+      b.set(HYSTERESIS, hysteresis);
     }
-    if (total > 0 && (long) b.quorum + b.hysteresis > total) {
+    if (total > 0 && (long) quorum + hysteresis > total) {
       diagnostics.lint(
-          b.quorumAt == null ? b.at : b.quorumAt,
+          at,
           "hysteresis-out-of-reach",
           "quorum %d with hysteresis %d is regained at %d, but all weights together are %d"
-              .formatted(b.quorum, b.hysteresis, b.quorum + b.hysteresis, total),
+              .formatted(quorum, hysteresis, quorum + hysteresis, total),
           "all of them are enough here; keepalived never regains it",
           "no more than %d together".formatted(total));
     }

@@ -1,60 +1,20 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.service.VirtualServerGroup;
 import dev.sluice.config.model.service.VirtualServerGroup.Entry;
-import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Types;
-import dev.sluice.config.text.TextSpan;
 import dev.sluice.config.text.Word;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The lines of {@code virtual_server_group}. */
-public final class VirtualServerGroups {
+final class VirtualServerGroups {
   private VirtualServerGroups() {}
 
-  /** A group while it is read. */
-  public static final class Builder {
-    final String name;
-    final TextSpan at;
-    final List<Entry> entries = new ArrayList<>();
-    boolean written;
-
-    Builder(String name, TextSpan at) {
-      this.name = name;
-      this.at = at;
-    }
-
-    public VirtualServerGroup build() {
-      return new VirtualServerGroup(name, entries);
-    }
-  }
-
-  /** The service's address; of a group that of its first entry, where it is checked. */
-  public static @Nullable InetAddress firstAddress(
-      ConfigurationBuilder config, VirtualServerBuilder of) {
-    return switch (of.head) {
-      case VirtualServerBuilder.Head.Address(InetAddress address, int _) -> address;
-      case VirtualServerBuilder.Head.Mark _ -> null;
-      case VirtualServerBuilder.Head.Group(String name) -> {
-        Builder group = config.serverGroups.get(name);
-        yield group != null
-                && !group.entries.isEmpty()
-                && group.entries.getFirst() instanceof Entry.Range(var first, var _, int _)
-            ? first
-            : null;
-      }
-    };
-  }
-
-  static void line(Builder group, Args args) {
+  static void line(ServiceGroupBuilder group, Args args) {
     Word word = args.poll();
     if (word == null) {
       return;
@@ -70,7 +30,7 @@ public final class VirtualServerGroups {
     }
   }
 
-  private static void mark(Builder group, Args args) {
+  private static void mark(ServiceGroupBuilder group, Args args) {
     Word number = args.require("a firewall mark");
     Long mark = number == null ? null : Types.integer(args, number, 0, 0xffffffffL);
     int family = args.take("inet") ? 4 : args.take("inet6") ? 6 : 0;
@@ -79,7 +39,7 @@ public final class VirtualServerGroups {
     }
   }
 
-  private static @Nullable Entry range(Builder group, Args args, Word word) {
+  private static @Nullable Entry range(ServiceGroupBuilder group, Args args, Word word) {
     String text = word.text();
     InetAddress first = AddressLiterals.host(text);
     if (first == null) {
@@ -95,7 +55,7 @@ public final class VirtualServerGroups {
     int dash = slash < 0 ? text.indexOf('-') : -1;
     InetAddress last = first;
     if (dash >= 0) {
-      last = rangeEnd(first, text.substring(dash + 1));
+      last = ServiceSyntax.rangeEnd(first, text.substring(dash + 1));
       if (last == null) {
         return dropped(
             args,
@@ -117,7 +77,7 @@ public final class VirtualServerGroups {
                 + "; a network begins like 10.0.0.0/24");
       }
     }
-    Integer port = VirtualServerTable.port(args, "the line is skipped");
+    Integer port = ServiceSyntax.port(args, "the line is skipped");
     return port == null ? null : new Entry.Range(first, last, port);
   }
 
@@ -125,41 +85,6 @@ public final class VirtualServerGroups {
     args.rest();
     args.diagnostics().error(word.at(), "not-an-address", message, "the line is skipped", remedy);
     return null;
-  }
-
-  /**
-   * The end of a range: a whole address, or the last byte (IPv4) or word (IPv6, hexadecimal) of
-   * one; null when it is not behind the first.
-   */
-  static @Nullable InetAddress rangeEnd(InetAddress first, String text) {
-    byte[] bytes = first.getAddress();
-    if (text.indexOf('.') >= 0 || text.indexOf(':') >= 0) {
-      InetAddress last = AddressLiterals.parse(text);
-      return last != null
-              && last.getAddress().length == bytes.length
-              && Arrays.compareUnsigned(last.getAddress(), bytes) >= 0
-          ? last
-          : null;
-    }
-    try {
-      if (first instanceof Inet4Address) {
-        int end = Integer.parseInt(text);
-        if (end > 255 || end <= (bytes[3] & 255)) {
-          return null;
-        }
-        bytes[3] = (byte) end;
-      } else {
-        int end = Integer.parseInt(text, 16);
-        if (end > 0xffff || end <= ((bytes[14] & 255) << 8 | (bytes[15] & 255))) {
-          return null;
-        }
-        bytes[14] = (byte) (end >> 8);
-        bytes[15] = (byte) end;
-      }
-      return InetAddress.getByAddress(bytes);
-    } catch (NumberFormatException | UnknownHostException e) {
-      return null;
-    }
   }
 
   /** The last address of a network; null when the first one is not that of a network. */

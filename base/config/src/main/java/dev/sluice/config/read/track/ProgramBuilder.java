@@ -1,5 +1,10 @@
 package dev.sluice.config.read.track;
 
+import static dev.sluice.config.read.check.PaceKeywords.CONNECT_TIMEOUT;
+import static dev.sluice.config.read.check.PaceKeywords.DELAY_BEFORE_RETRY;
+import static dev.sluice.config.read.check.PaceKeywords.DELAY_LOOP;
+import static dev.sluice.config.read.check.PaceKeywords.WARMUP;
+
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.track.TrackProgram;
 import dev.sluice.config.model.track.Tracking;
@@ -7,17 +12,22 @@ import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.config.read.BlockNames;
 import dev.sluice.config.read.ConfigurationBuilder;
+import dev.sluice.config.read.check.AutomaticChecks;
+import dev.sluice.config.read.check.CheckTarget;
 import dev.sluice.config.read.check.CheckerBuilder;
 import dev.sluice.config.read.check.CheckerCompletion;
 import dev.sluice.config.read.check.CheckerTables;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
+import dev.sluice.config.table.BlockValues;
 import dev.sluice.config.table.Context;
 import dev.sluice.config.table.Types;
+import dev.sluice.config.table.Values;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.config.text.Word;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -27,7 +37,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** {@code vrrp_track_program} while it is read, and its table. */
-public final class ProgramBuilder {
+public final class ProgramBuilder extends BlockValues {
   /** The block's keyword. */
   public static final String KEYWORD = "vrrp_track_program";
 
@@ -35,17 +45,19 @@ public final class ProgramBuilder {
   private static final InetAddress LOOPBACK = InetAddress.ofLiteral("127.0.0.1");
   private static final int WEIGHT = -100;
 
-  private final String name;
-  private final TextSpan at;
   private final SequencedSet<Integer> ports = new LinkedHashSet<>();
   private final List<CheckerBuilder> checks = new ArrayList<>();
   private @Nullable InetAddress address;
   Types.Weight weight = new Types.Weight(WEIGHT, false);
   boolean used;
 
-  private ProgramBuilder(String name, TextSpan at) {
-    this.name = name;
-    this.at = at;
+  private ProgramBuilder(Values global, String name, TextSpan at) {
+    super(global, name, at);
+    // What its checks inherit.
+    set(DELAY_LOOP, Duration.ofSeconds(1));
+    set(CONNECT_TIMEOUT, Duration.ofSeconds(1));
+    set(DELAY_BEFORE_RETRY, Duration.ofSeconds(1));
+    set(WARMUP, Duration.ZERO);
   }
 
   /** Adds the block to the outermost level. */
@@ -58,7 +70,7 @@ public final class ProgramBuilder {
 
   private static @Nullable ProgramBuilder open(ConfigurationBuilder config, Args args) {
     Word name = BlockNames.claim(config.programs.keySet(), args, KEYWORD);
-    return name == null ? null : new ProgramBuilder(name.text(), name.at());
+    return name == null ? null : new ProgramBuilder(config.global, name.text(), name.at());
   }
 
   private void ports(Long first, Args args) {
@@ -125,13 +137,14 @@ public final class ProgramBuilder {
             .distinct()
             .toList();
     InetAddress to = Objects.requireNonNullElse(address, LOOPBACK);
-    List<Checker> written = completion.ofProgram(checks, to, ports.getFirst(), virtual);
+    var target = CheckTarget.ofProgram(to, ports.getFirst(), virtual);
+    List<Checker> written = completion.complete(checks, target).checkers();
     if (!written.isEmpty()) {
       return written;
     }
     List<CheckerBuilder> automatic =
-        ports.stream().map(port -> CheckerBuilder.ofProgram(port, this, at, context)).toList();
-    return completion.ofProgram(automatic, to, ports.getFirst(), virtual);
+        ports.stream().map(port -> AutomaticChecks.ofProgram(this, port, context)).toList();
+    return completion.complete(automatic, target).checkers();
   }
 
   private void reportUnused(ConfigurationBuilder config, Context context) {

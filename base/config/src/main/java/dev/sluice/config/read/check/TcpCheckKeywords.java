@@ -1,0 +1,45 @@
+package dev.sluice.config.read.check;
+
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.table.Block;
+import dev.sluice.config.table.Setting;
+import dev.sluice.config.table.Types;
+import dev.sluice.config.table.Values;
+import java.net.InetAddress;
+import java.util.List;
+
+/** The keywords of TCP_CHECK. */
+final class TcpCheckKeywords {
+  static final Block<Values> ROWS = Block.part();
+
+  static final Setting<Boolean> HALF_OPEN =
+      ROWS.value("half_open", Types.optionalBool())
+          .byDefault(false)
+          .since("sluice")
+          .fromOutside()
+          .meaning(
+              "Answer the server's SYN-ACK with a reset, so that its program sees no connection.");
+
+  static final Setting<Boolean> ANY_ANSWER =
+      ROWS.value("any_answer", Types.optionalBool())
+          .byDefault(false)
+          .since("sluice")
+          .fromOutside()
+          .meaning(
+              "Close our side without a request; the program must send something or close its side."
+                  + " Silence fails once it has answered twice in a row. Overrides half_open.");
+
+  private TcpCheckKeywords() {}
+
+  /**
+   * The check.
+   *
+   * @param virtual as in {@link Checker.AnyAnswer}
+   */
+  static Checker build(
+      Values c, Checker.Connection connection, Checker.Pace pace, List<InetAddress> virtual) {
+    return c.get(ANY_ANSWER)
+        ? new Checker.Tcp(connection, false, pace, new Checker.AnyAnswer(virtual))
+        : new Checker.Tcp(connection, c.get(HALF_OPEN), pace);
+  }
+}

@@ -1,0 +1,135 @@
+package dev.sluice.config.read.service;
+
+import static dev.sluice.config.read.service.PoolKeywords.SORRY_SERVER;
+import static dev.sluice.config.read.service.ServiceKeywords.LB_ALGO;
+
+import dev.sluice.config.model.service.PoolPolicy;
+import dev.sluice.config.model.service.ServerSource;
+import dev.sluice.config.model.service.Site;
+import dev.sluice.config.table.Block;
+import dev.sluice.config.table.Setting;
+import dev.sluice.config.table.Types;
+import dev.sluice.config.table.Values;
+import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.text.TextSpan;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** {@code virtual_server}: what happens when servers fail or return. */
+final class PoolPolicyKeywords {
+  /** Schedulers that treat all weights above 0 alike. */
+  private static final Set<String> UNWEIGHTED = Set.of("rr", "lc", "dh", "fo", "lblc", "lblcr");
+
+  static final Block<Values> ROWS = Block.part();
+
+  private static final Setting<Duration> SLOW_START =
+      ROWS.value("slow_start", Types.seconds())
+          .byDefault(Duration.ZERO)
+          .since("sluice")
+          .fromOutside()
+          .meaning(
+              "Seconds over which a recovered server's weight ramps up, in ten steps; not at"
+                  + " daemon startup.");
+
+  private static final Setting<PoolPolicy.FailOpen> FAIL_OPEN =
+      ROWS.value("fail_open", FailOpenLine.TYPE)
+          .standard("off")
+          .since("sluice")
+          .fromOutside()
+          .meaning(
+              "If fewer servers than this are up, all servers get traffic until the second"
+                  + " number is reached.");
+
+  static final Setting<Boolean> REDISPATCH =
+      ROWS.value("redispatch", Types.optionalBool())
+          .byDefault(false)
+          .standard("on in a cluster")
+          .since("sluice")
+          .faultMeans("it is off, unless the file has a cluster block")
+          .fromOutside()
+          .meaning(
+              "TCP: a failed handshake goes to another server and triggers the checks. A server"
+                  + " that fails them is paused until their verdict. Not with lb_algo fo.");
+
+  private static final Setting<Integer> PASSIVE_CHECK =
+      ROWS.value("passive_check", Types.integer(0, 1_000_000))
+          .byDefault(0)
+          .since("sluice")
+          .fromOutside()
+          .meaning(
+              "Pause a server, whatever its checks say, if it establishes no connection while the"
+                  + " others would have established this many; 0: never. Not with lb_algo fo.");
+
+  private PoolPolicyKeywords() {}
+
+  /** Null: servers come and go at once. */
+  static @Nullable PoolPolicy build(
+      VirtualServerBuilder b,
+      List<ServerSource> sources,
+      @Nullable Site site,
+      Diagnostics diagnostics) {
+    if (!b.get(SLOW_START).isZero() && UNWEIGHTED.contains(b.get(LB_ALGO))) {
+      diagnostics.lint(
+          b.at,
+          "slow-start-unweighted",
+          "slow_start changes weights, but lb_algo " + b.get(LB_ALGO) + " ignores weights",
+          "recovered servers get their whole share at once",
+          "lb_algo wrr, wlc, or another one with weights");
+    }
+    if (b.has(FAIL_OPEN) && b.has(SORRY_SERVER)) {
+      diagnostics.lint(
+          b.at,
+          "fail-open-and-sorry",
+          "fail_open and sorry_server both say where traffic goes when servers are down",
+          "fail_open takes precedence; the sorry server is only used if the quorum is"
+              + " lost without it",
+          "keep one of them");
+    }
+    int passive = b.get(PASSIVE_CHECK);
+    if (passive > 0 && isIgnoredWithStandbys(b, b.at, "passive_check", diagnostics)) {
+      passive = 0;
+    }
+    Site.Tiers tiers = site == null ? null : site.tiers();
+    return b.get(SLOW_START).isZero()
+            && !b.has(FAIL_OPEN)
+            && passive == 0
+            && sources.isEmpty()
+            && tiers == null
+        ? null
+        : new PoolPolicy(b.get(SLOW_START), b.find(FAIL_OPEN), passive, sources, tiers);
+  }
+
+  static boolean redispatches(VirtualServerBuilder b, Diagnostics diagnostics) {
+    if (b.get(REDISPATCH) && !b.carriesTcp()) {
+      diagnostics.lint(
+          b.at(REDISPATCH),
+          "redispatch",
+          "redispatch is for TCP, and virtual_server " + b.label() + " is not",
+          "it stays off",
+          "remove the line, or add 'protocol TCP'");
+      return false;
+    }
+    return b.get(REDISPATCH)
+        && !isIgnoredWithStandbys(b, b.at(REDISPATCH), "redispatch", diagnostics);
+  }
+
+  private static boolean isIgnoredWithStandbys(
+      VirtualServerBuilder b, @Nullable TextSpan at, String keyword, Diagnostics diagnostics) {
+    if (b.hasStandbys()) {
+      diagnostics.lint(
+          at,
+          "fo-verdict-only",
+          keyword + " would send clients of virtual_server " + b.label() + " to a standby",
+          "it stays off: with lb_algo fo only the verdict of a check moves clients",
+          "remove the line; a shorter delay_loop makes the verdict come sooner");
+    }
+    return b.hasStandbys();
+  }
+
+  /** Whether the file asks for {@code redispatch} or against it, rather than the cluster. */
+  static boolean isRedispatchWritten(VirtualServerBuilder b) {
+    return b.known != null ? b.known.redispatchWritten() : b.at(REDISPATCH) != null;
+  }
+}
