@@ -1,6 +1,5 @@
 package dev.sluice.api;
 
-import dev.sluice.api.config.Candidate;
 import java.nio.file.Path;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -109,17 +108,6 @@ public record RuntimeDir(Path directory, Path state) {
     return directory.equals(DEFAULT)
         ? common
         : common + "_" + Integer.toHexString(directory.toString().hashCode());
-  }
-
-  /** The text of a configuration that may take the place of the daemon's. */
-  public Path candidate(Candidate candidate) {
-    return directory.resolve(candidate.content());
-  }
-
-  /** Stands for {@code /} to the includes of a candidate that brings its own. */
-  public Path offeredIncludes(Candidate candidate) {
-    return directory.resolve(
-        candidate.rollsOut() ? "candidate-includes" : candidate.content() + "-includes");
   }
 
   /** Says why the directors' files may differ, while they may. */

@@ -44,7 +44,7 @@ final class OfferedFile implements AutoCloseable {
         new Candidate(
             "candidate-" + Long.toUnsignedString(ThreadLocalRandom.current().nextLong(), 36),
             file.toString());
-    Path copy = runtime.candidate(candidate);
+    Path copy = candidate.file(runtime);
     var offered = new OfferedFile(text, candidate, copy);
     try (var out =
         Files.newByteChannel(

@@ -51,7 +51,7 @@ public record OfferedIncludes(RuntimeDir runtime, Candidate candidate) implement
       for (FileText file : files) {
         Path copy =
             file.name().equals(FileText.MAIN)
-                ? runtime.candidate(candidate)
+                ? candidate.file(runtime)
                 : copyOf(main.resolveSibling(file.name()));
         Path _ = Files.createDirectories(copy.getParent());
         AtomicFile.write(copy, file.bytes(), "rw-------");
@@ -67,7 +67,7 @@ public record OfferedIncludes(RuntimeDir runtime, Candidate candidate) implement
   }
 
   private Path root() {
-    return runtime.offeredIncludes(candidate);
+    return candidate.includes(runtime);
   }
 
   /** Removes the copies. */
@@ -75,7 +75,7 @@ public record OfferedIncludes(RuntimeDir runtime, Candidate candidate) implement
   public void close() {
     if (Files.exists(root())) {
       try (Stream<Path> tree = Files.walk(root())) {
-        boolean _ = Files.deleteIfExists(runtime.candidate(candidate));
+        boolean _ = Files.deleteIfExists(candidate.file(runtime));
         for (Path path : tree.toList().reversed()) {
           Files.delete(path);
         }

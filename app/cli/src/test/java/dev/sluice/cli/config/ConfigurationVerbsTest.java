@@ -51,7 +51,7 @@ class ConfigurationVerbsTest {
       case Request.Diff(@Nullable Candidate candidate) -> {
         asked.add("diff " + text(candidate));
         if (candidate != null) {
-          Path root = RuntimeDir.of(folder.toString(), Map.of()).offeredIncludes(candidate);
+          Path root = candidate.includes(RuntimeDir.of(folder.toString(), Map.of()));
           offersInclude = Files.exists(Path.of(root.toString(), folder + "/etc/d/web.conf"));
         }
         yield Answer.of(

@@ -97,8 +97,8 @@ final class ReloadPreview {
   /** The source of an offered file. */
   ConfigFile successor(ConfigFile source, Candidate candidate, Path file) {
     // Only a name: who may ask may not have any file of this machine read.
-    Path content = options.runtimeDir().candidate(candidate);
-    Path includes = options.runtimeDir().offeredIncludes(candidate);
+    Path content = candidate.file(options.runtimeDir());
+    Path includes = candidate.includes(options.runtimeDir());
     return candidate.rollsOut() || Files.isDirectory(includes)
         ? source.successor(content, candidate.name(), file, includes)
         : source.successor(content, candidate.name(), file);

@@ -52,12 +52,12 @@ public record Restoration(DaemonApi daemon, RuntimeDir runtime, @Nullable Path f
               + ": nothing to roll back to");
     }
     try {
-      AtomicFile.write(runtime.candidate(candidate), text, "rw-------");
+      AtomicFile.write(candidate.file(runtime), text, "rw-------");
     } catch (IOException e) {
       return refused(
           ended,
           "the daemon cannot write to "
-              + runtime.candidate(candidate).getParent()
+              + candidate.file(runtime).getParent()
               + ": "
               + FileError.reason(e));
     }
@@ -65,7 +65,7 @@ public record Restoration(DaemonApi daemon, RuntimeDir runtime, @Nullable Path f
       ReloadAnswer tried = ask(new Request.Apply(candidate, WRITING_SECONDS, false));
       return tried.inForce() ? keep(text, tried, place) : tried;
     } finally {
-      remove(runtime.candidate(candidate));
+      remove(candidate.file(runtime));
     }
   }
 

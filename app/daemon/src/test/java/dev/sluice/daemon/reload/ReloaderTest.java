@@ -310,7 +310,7 @@ class ReloaderTest {
     Path _ = Files.writeString(folder.resolve("web.conf"), service(1));
     Candidate candidate = candidate("include web.conf\n");
     assertThat(reloader.difference(candidate).changes()).isEmpty();
-    Path root = RuntimeDir.of(folder.toString(), Map.of()).offeredIncludes(candidate);
+    Path root = candidate.includes(RuntimeDir.of(folder.toString(), Map.of()));
     Path beside = Files.createDirectories(Path.of(root.toString(), folder.toString()));
     Path _ = Files.writeString(beside.resolve("web.conf"), service(5));
     assertThat(reloader.difference(candidate).changes().getFirst()).contains("weight 5 instead");

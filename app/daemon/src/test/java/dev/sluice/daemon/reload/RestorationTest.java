@@ -43,7 +43,7 @@ class RestorationTest {
       case Request.Apply(var candidate, int _, boolean _) -> {
         try {
           yield said(
-              "apply " + Files.readString(runtime.candidate(candidate)),
+              "apply " + Files.readString(candidate.file(runtime)),
               refuses ? "refused" : "in_force");
         } catch (IOException e) {
           throw new UncheckedIOException(e);

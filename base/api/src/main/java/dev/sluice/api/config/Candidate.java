@@ -1,6 +1,8 @@
 package dev.sluice.api.config;
 
+import dev.sluice.api.RuntimeDir;
 import io.avaje.jsonb.Json;
+import java.nio.file.Path;
 
 /**
  * A configuration that may take the place of the daemon's.
@@ -21,6 +23,16 @@ public record Candidate(String content, String name) {
   /** Whether it is {@link #ofRollout}. */
   public boolean rollsOut() {
     return content.equals(ROLLOUT);
+  }
+
+  /** The file with its text. */
+  public Path file(RuntimeDir runtime) {
+    return runtime.directory().resolve(content);
+  }
+
+  /** Stands for {@code /} to its includes, if it brings its own. */
+  public Path includes(RuntimeDir runtime) {
+    return runtime.directory().resolve(rollsOut() ? "candidate-includes" : content + "-includes");
   }
 
   /**
