@@ -37,16 +37,15 @@ final class BodyText implements BodyJudge {
       return new AnswerVerdict(
           false, "the body is longer than the JSON that is read: " + body.size());
     }
-    Object found;
+    String value;
     try {
-      found = JsonReader.at(JsonReader.parse(text), json.path());
-    } catch (JsonReader.NotJson e) {
+      value = JsonPath.find(text, json.path());
+    } catch (JsonPath.NotJson e) {
       return new AnswerVerdict(false, "the body is not JSON: " + e.getMessage());
     }
-    if (JsonReader.ABSENT.equals(found)) {
+    if (value == null) {
       return new AnswerVerdict(false, "there is no " + json.path() + " in the JSON");
     }
-    String value = JsonReader.text(found);
     if (!value.equals(json.value())) {
       String shown = value.length() > SHOWN ? value.substring(0, SHOWN) + "…" : value;
       return new AnswerVerdict(
