@@ -4,7 +4,7 @@ import { propose } from "./parts/order.js";
 import { scopeOf } from "./pure/peers.js";
 import { quoted } from "./pure/words.js";
 
-/** @typedef {import("./api").Change} Change */
+/** @typedef {import("./api").ServiceChange} Change */
 /** @typedef {import("./parts/order.js").Options} Options */
 /** @typedef {{service: string, real: string, label: string, weight: number, connections: number}} Server */
 
@@ -62,7 +62,7 @@ function proposeChange(dialog, command, change) {
  * @param {Change} change
  * @param {Options} options
  * @param {number | null} previewed the generation that the dry run saw; null: this is the dry run
- * @returns {Promise<import("./api").ChangesAnswer>}
+ * @returns {Promise<import("./api").ServiceChangesAnswer>}
  */
 const send = (change, { local }, previewed) =>
   ask(`/api/v1/changes${previewed === null ? "?dry_run=1" : ""}`, {
@@ -73,7 +73,7 @@ const send = (change, { local }, previewed) =>
   });
 
 /**
- * @param {import("./api").ChangesAnswer} answer
+ * @param {import("./api").ServiceChangesAnswer} answer
  * @returns {import("./parts/order.js").Sentence[]}
  */
 function sentences({ changes, note, peers }) {
@@ -128,7 +128,7 @@ export function reload() {
     title: "Reload",
     command: () => "sluice reload",
     plan: async () => {
-      const { changes, overridden, refused } = /** @type {import("./api").Diff} */ (await ask("/api/v1/diff"));
+      const { changes, overridden, refused } = /** @type {import("./api").DiffAnswer} */ (await ask("/api/v1/diff"));
       if (refused) throw new Error(refused);
       return [...(changes.length ? changes : ["The file matches the active configuration: nothing changes."]), ...overridden];
     },

@@ -7,7 +7,7 @@ import { titleOf } from "../pure/period.js";
 import { short } from "../pure/words.js";
 import { Axis } from "./axis.js";
 
-/** @typedef {import("../api").History} History */
+/** @typedef {import("../api").TrafficHistory} History */
 
 /** @type {{title: string, key: "connections" | "packets" | "bytes", times: number}[]} */
 const CHARTS = [

@@ -6,7 +6,7 @@ import { Copy } from "./copy.js";
 import { State } from "./marks.js";
 import { Subject } from "./subject.js";
 
-/** @typedef {import("../api").PeerDrift} PeerDrift */
+/** @typedef {import("../api").DriftAnswerPeer} PeerDrift */
 
 export function Drift() {
   const { name, generation, directors } = /** @type {import("../api").Overview} */ (overview.value);

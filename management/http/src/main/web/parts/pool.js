@@ -10,7 +10,7 @@ import { Servers, State } from "./marks.js";
 import { servicePath } from "./servers.js";
 
 /** @typedef {import("../pure/picture.js").Pool} Pool */
-/** @typedef {import("../api").Service} Service */
+/** @typedef {import("../api").OverviewService} Service */
 
 const MOST_TILES = 9;
 
@@ -51,7 +51,7 @@ function Tiles({ service }) {
   const { at, generation, services } = /** @type {import("../api").Overview} */ (overview.value);
   const time = services.length > MANY_SERVICES ? Math.floor(Date.parse(at) / 30_000) : at;
   const { answer } = useAnswer(servicePath(service.name), { key: [time, generation, service.servers_up, service.since].join() });
-  const reals = /** @type {import("../api").ServiceDetail | null} */ (answer)?.reals;
+  const reals = /** @type {import("../api").Service | null} */ (answer)?.reals;
   if (!reals) return null;
   const shown = firstServers(reals, reals.length > MOST_TILES ? MOST_TILES - 1 : MOST_TILES);
   return html`<ul class="tiles">

@@ -11,9 +11,9 @@ import { ago, endpoint, lasting, millis, short, whole } from "../pure/words.js";
 import { Copy } from "./copy.js";
 import { State } from "./marks.js";
 
-/** @typedef {import("../api").ServiceDetail} ServiceDetail */
+/** @typedef {import("../api").Service} ServiceDetail */
 /** @typedef {import("../api").Real} Real */
-/** @typedef {import("../api").Override} Override */
+/** @typedef {import("../api").ServiceOverride} Override */
 
 /** More servers than these come when somebody asks for them. */
 const MOST = 60;
@@ -35,7 +35,7 @@ export function ServerTable({ name, alone = false }) {
   if (detail.reals.length === 0) {
     return html`<p class="quiet">This service has no servers.${detail.drops ? ` Dropped: ${drops(detail.drops)}.` : ""}</p>`;
   }
-  const overrides = /** @type {import("../api").Status | null} */ (status)?.overrides ?? [];
+  const overrides = /** @type {import("../api").StatusReport | null} */ (status)?.overrides ?? [];
   const { reals } = detail;
   const shown = all ? reals : firstServers(reals, MOST);
   return html`${error && html`<p class="quiet">${error.message}</p>`}

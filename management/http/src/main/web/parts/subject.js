@@ -13,7 +13,7 @@ export function Subject({ service, real, rows }) {
   const { generation, services } = /** @type {import("../api").Overview} */ (overview.value);
   const row = services.find(({ name }) => name === service);
   const { answer } = useAnswer(row && real && rows <= MOST_LOOKUPS ? servicePath(service) : null, { key: String(generation) });
-  const server = /** @type {import("../api").ServiceDetail | null} */ (answer)?.reals.find((one) => endpoint(one.address, one.port) === real);
+  const server = /** @type {import("../api").Service | null} */ (answer)?.reals.find((one) => endpoint(one.address, one.port) === real);
   return html`${real && html`<div>${labelled(server?.name, real)}</div>`}
     <div class=${real ? "quiet small" : ""}>${labelled(row?.service_name, service)}</div>`;
 }

@@ -10,7 +10,7 @@ import { Field } from "./field.js";
 import { Mark } from "./marks.js";
 import { Moment } from "./strip.js";
 
-/** @typedef {import("../api").Packet} Packet */
+/** @typedef {import("../api").TraceAnswerPacket} Packet */
 
 const MOST = 200;
 

@@ -1,6 +1,6 @@
 // Many connections in a few numbers.
 
-/** @typedef {import("../api").Connection} Connection */
+/** @typedef {import("../api").IpvsTableConnection} Connection */
 /** @typedef {{name: string, n: number}} Share */
 
 const MOST = 8;

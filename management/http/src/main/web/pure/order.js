@@ -1,7 +1,7 @@
 // Which services come first, and which a filter leaves.
 import { ofService, rank } from "./states.js";
 
-/** @typedef {import("../api").Service} Service */
+/** @typedef {import("../api").OverviewService} Service */
 /** @typedef {import("./rates.js").Rate} Rate */
 
 /**

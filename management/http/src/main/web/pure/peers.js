@@ -1,7 +1,7 @@
 // What the page says about the other directors and their sites.
 import { count } from "./words.js";
 
-/** @typedef {import("../api").Director} Director */
+/** @typedef {import("../api").OverviewDirector} Director */
 /** @typedef {import("../api").Overview} Overview */
 /** @typedef {import("./states.js").Tone} Tone */
 /** @typedef {{word: string, tone: Tone}} Label */
@@ -61,7 +61,7 @@ const SITES = {
 /**
  * The directors by site, this director's site first. Without sites there is one group.
  * @param {Director[]} directors
- * @param {import("../api").Site | null | undefined} site
+ * @param {import("../api").SiteReport | null | undefined} site
  * @returns {Site[]}
  */
 export function bySite(directors, site) {

@@ -7,9 +7,9 @@ import { ofInstance, ofService, rank, worst } from "./states.js";
 import { toneOf } from "./trouble.js";
 
 /** @typedef {import("../api").Overview} Overview */
-/** @typedef {import("../api").Director} Director */
-/** @typedef {import("../api").Instance} Instance */
-/** @typedef {import("../api").Service} Service */
+/** @typedef {import("../api").OverviewDirector} Director */
+/** @typedef {import("../api").OverviewInstance} Instance */
+/** @typedef {import("../api").OverviewService} Service */
 /** @typedef {import("./rates.js").Rate} Rate */
 /** @typedef {import("./states.js").Tone} Tone */
 
@@ -125,7 +125,7 @@ function instances(directors) {
         entry.masters.push(master);
         const told = directors[master];
         const { name, addresses } = entry;
-        const instance = { name, vrid, state: "MASTER", priority: null, addresses, since: null, cause: "its adverts are received" };
+        const instance = { name, vrid, state: "MASTER", priority: null, addresses, since: null, cause: "its adverts are received", master: null };
         if (!told.answers) directors[master] = { ...told, instances: [...told.instances, instance] };
       }
     }
@@ -215,6 +215,9 @@ function placeOf(directors, address) {
   directors.push({
     name: null,
     address: address ?? null,
+    away_since: null,
+    state: null,
+    election: null,
     here: false,
     answers: false,
     silent: true,

@@ -23,7 +23,7 @@ const listed = (counts) =>
  * @returns {Total[]}
  */
 export function totals({ name, directors, services }, rates) {
-  /** @param {(service: import("../api").Service) => number | boolean} figure */
+  /** @param {(service: import("../api").OverviewService) => number | boolean} figure */
   const add = (figure) => services.reduce((all, service) => all + Number(figure(service)), 0);
   const directorsDown = directors.filter(isDown).length;
   const unknown = directors.filter((one) => !one.answers && !isDown(one)).length;

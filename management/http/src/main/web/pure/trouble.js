@@ -9,7 +9,7 @@ import { whole } from "./words.js";
 
 const RANK = { critical: 0, warning: 1, notice: 2 };
 
-/** @type {Record<import("../api").Severity, import("./states.js").Tone>} */
+/** @type {Record<import("../api").Problem["severity"], import("./states.js").Tone>} */
 const TONES = { critical: "bad", warning: "warn", notice: "off" };
 
 /** @param {ProblemGroup} group */
@@ -44,7 +44,7 @@ export function troubles({ problem_groups: groups, warnings, directors }) {
 }
 
 /**
- * @param {import("../api").Director} director
+ * @param {import("../api").OverviewDirector} director
  * @returns {Trouble[]}
  */
 function ofPeer(director) {

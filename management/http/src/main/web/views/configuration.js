@@ -15,7 +15,7 @@ import { Subject } from "../parts/subject.js";
 import { Timeline } from "../parts/timeline.js";
 import { ago } from "../pure/words.js";
 
-/** @typedef {import("../api").Override} Override */
+/** @typedef {import("../api").ServiceOverride} Override */
 
 const FAULT_CODES = ["config_refused", "config_on_trial", "config_ignored"];
 
@@ -23,7 +23,7 @@ export function Configuration() {
   useEffect(startEvents, []);
   const now = /** @type {import("../api").Overview} */ (overview.value);
   const { answer } = useAnswer("/api/v1/status");
-  const status = /** @type {import("../api").Status | null} */ (answer);
+  const status = /** @type {import("../api").StatusReport | null} */ (answer);
   const faults = status?.problems?.filter(({ code }) => FAULT_CODES.includes(code)) ?? [];
   const edited = status?.edited_files ?? [];
   return html`<article class="object">
@@ -100,7 +100,7 @@ function words({ weight, admin, added, removed, deadline }) {
 /** @param {{edited: string[]}} props */
 function Difference({ edited }) {
   const { answer, error, again } = useAnswer("/api/v1/diff", { key: [overview.value?.generation, ...edited].join() });
-  const diff = /** @type {import("../api").Diff | null} */ (answer);
+  const diff = /** @type {import("../api").DiffAnswer | null} */ (answer);
   return html`<section aria-labelledby="diff">
     <div class="bar">
       <h2 id="diff">What a reload would change<${Copy} text="sluice diff" /></h2>

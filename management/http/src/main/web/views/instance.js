@@ -15,7 +15,7 @@ import { summands } from "../pure/terms.js";
 import { ago, quoted, whole } from "../pure/words.js";
 import { place } from "../where.js";
 
-/** @typedef {import("../api").WhyInstance} WhyInstance */
+/** @typedef {import("../api").Why} WhyInstance */
 /** @typedef {import("../api").Vrrp} Vrrp */
 
 /** @param {string} state */
@@ -26,7 +26,7 @@ export function Instance() {
   const { answer, error } = useAnswer(`/api/v1/why/instance/${encodeURIComponent(name)}`);
   const { answer: status } = useAnswer("/api/v1/status");
   const why = /** @type {WhyInstance | null} */ (answer);
-  const vrrp = /** @type {import("../api").Status | null} */ (status)?.vrrp.find((one) => one.name === name);
+  const vrrp = /** @type {import("../api").StatusReport | null} */ (status)?.vrrp.find((one) => one.name === name);
   if (!why) return html`<${Missing} name=${name} error=${error} />`;
   const period = periodOf([why.since, ...why.history.map((one) => one.at)], Date.parse(overview.value?.at ?? ""));
   return html`<article class="object">

@@ -14,7 +14,7 @@ import { census } from "../pure/census.js";
 import { count, endpoint, lasting, whole } from "../pure/words.js";
 import { place, setQuery } from "../where.js";
 
-/** @typedef {import("../api").Connection} Connection */
+/** @typedef {import("../api").IpvsTableConnection} Connection */
 
 /** Older events, and more connections, are found by a filter. */
 const MOST_EVENTS = 300;

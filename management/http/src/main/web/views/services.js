@@ -11,7 +11,7 @@ import { windowOf } from "../pure/window.js";
 import { ago, bits, count, quoted, short, whole } from "../pure/words.js";
 import { place, setQuery } from "../where.js";
 
-/** @typedef {import("../api").Service} Service */
+/** @typedef {import("../api").OverviewService} Service */
 /** @typedef {import("../pure/rates.js").Rate} Rate */
 
 /** Rows keep their order for so long, unless a state changes: nobody can click on what moves. */

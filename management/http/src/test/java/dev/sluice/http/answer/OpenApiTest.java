@@ -28,7 +28,6 @@ class OpenApiTest {
 
   @Test
   void theDocumentIsCurrent() throws IOException {
-    Path file = root().resolve(FILE);
     String now =
         Jsonb.builder()
                 .serializeNulls(true)
@@ -36,6 +35,17 @@ class OpenApiTest {
                 .type(Object.class)
                 .toJsonPretty(OpenApiDocument.of(root()))
             + "\n";
+    assertCurrent(FILE, now);
+  }
+
+  @Test
+  void theDashboardsTypesAreCurrent() throws IOException {
+    assertCurrent(
+        "management/http/src/main/web/api.d.ts", TypeScriptTypes.of(OpenApiDocument.of(root())));
+  }
+
+  private static void assertCurrent(String name, String now) throws IOException {
+    Path file = root().resolve(name);
     if (Boolean.getBoolean("sluice.golden.update")) {
       Files.writeString(file, now);
     }
