@@ -82,7 +82,8 @@ class ReleasedInterfaceTest {
     }
     for (var schema : member(member(document, "components"), "schemas").entrySet()) {
       Map<?, ?> fields = member(schema.getValue(), "properties");
-      today.put(schema.getKey().toString(), fields.keySet().stream().map(Object::toString).toList());
+      today.put(
+          schema.getKey().toString(), fields.keySet().stream().map(Object::toString).toList());
     }
     assertOffered("openapi", today);
   }
@@ -101,7 +102,8 @@ class ReleasedInterfaceTest {
   @Test
   void namesOfMetricsStay() throws IOException {
     var sources = new StringBuilder();
-    try (var files = Files.list(MANAGEMENT.resolve("report/src/main/java/dev/sluice/report/metrics"))) {
+    try (var files =
+        Files.list(MANAGEMENT.resolve("report/src/main/java/dev/sluice/report/metrics"))) {
       for (Path file : files.toList()) {
         sources.append(Files.readString(file));
       }
