@@ -1,7 +1,7 @@
 // What the page says about the other directors and their sites.
 import { count } from "./words.js";
 
-/** @typedef {import("../api").OverviewDirector} Director */
+/** @typedef {Omit<import("../api").OverviewDirector, "instances">} Director */
 /** @typedef {import("../api").Overview} Overview */
 /** @typedef {import("./states.js").Tone} Tone */
 /** @typedef {{word: string, tone: Tone}} Label */

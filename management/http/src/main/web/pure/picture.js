@@ -8,7 +8,7 @@ import { toneOf } from "./trouble.js";
 
 /** @typedef {import("../api").Overview} Overview */
 /** @typedef {import("../api").OverviewDirector} Director */
-/** @typedef {import("../api").OverviewInstance} Instance */
+/** @typedef {Omit<import("../api").OverviewInstance, "priority"> & {priority: number | null}} Instance Without a priority if only its adverts are heard. */
 /** @typedef {import("../api").OverviewService} Service */
 /** @typedef {import("./rates.js").Rate} Rate */
 /** @typedef {import("./states.js").Tone} Tone */
@@ -29,7 +29,7 @@ import { toneOf } from "./trouble.js";
  * }} Pool
  *
  * A director; "silent": its adverts are heard, and no more is known of it.
- * @typedef {Director & {silent?: boolean}} Known
+ * @typedef {Omit<Director, "instances"> & {instances: Instance[], silent?: boolean}} Known
  *
  * @typedef {{directors: Known[], entries: Entry[], moreEntries: Entry[], pools: Pool[]}} Picture
  */

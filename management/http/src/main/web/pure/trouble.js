@@ -44,7 +44,7 @@ export function troubles({ problem_groups: groups, warnings, directors }) {
 }
 
 /**
- * @param {import("../api").OverviewDirector} director
+ * @param {Omit<import("../api").OverviewDirector, "instances">} director
  * @returns {Trouble[]}
  */
 function ofPeer(director) {
