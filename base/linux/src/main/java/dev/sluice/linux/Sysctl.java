@@ -52,6 +52,11 @@ public final class Sysctl {
     return "net/" + family + "/conf/" + device + "/" + setting;
   }
 
+  /** The same name as people write it for sysctl(8). */
+  public static String dotted(String family, String device, String setting) {
+    return swap(of(family, device, setting));
+  }
+
   /** The file of a setting. */
   static Path path(String name) {
     int dot = name.indexOf('.');

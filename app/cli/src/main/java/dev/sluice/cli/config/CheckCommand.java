@@ -2,7 +2,7 @@ package dev.sluice.cli.config;
 
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Terminal;
-import dev.sluice.cli.doctor.LocalAddressCheck;
+import dev.sluice.cli.doctor.FullNatCheck;
 import dev.sluice.cli.doctor.RoutedServers;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigFile;
@@ -13,6 +13,7 @@ import dev.sluice.config.LoadResult;
 import dev.sluice.config.SourcePosition;
 import dev.sluice.config.model.forwarding.PlaneWish;
 import dev.sluice.daemon.process.RunOptions.PlaneKind;
+import dev.sluice.diagnose.machine.LiveKernel;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.SyscallException;
@@ -24,6 +25,7 @@ import java.io.PrintStream;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -77,8 +79,20 @@ public final class CheckCommand {
         : plane == PlaneKind.IPVS;
   }
 
+  /** Adds warnings about this machine, and leaves keepalived's exit status as it is. */
   private static LoadResult withMachine(LoadResult loaded) {
-    return LocalAddressCheck.addTo(RoutedServers.judged(loaded));
+    List<Diagnostic> all = new ArrayList<>(loaded.diagnostics());
+    all.addAll(RoutedServers.warnings(loaded));
+    try (var kernel = new LiveKernel()) {
+      all.addAll(FullNatCheck.warnings(kernel, loaded.configuration()));
+    }
+    return new LoadResult(
+        loaded.configuration(),
+        all,
+        loaded.verdict(),
+        loaded.positions(),
+        loaded.onIpvs(),
+        loaded.text());
   }
 
   /** With {@code net_namespace}, its interfaces are looked for in there, where that is allowed. */

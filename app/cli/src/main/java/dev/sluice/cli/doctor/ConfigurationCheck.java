@@ -1,7 +1,6 @@
 package dev.sluice.cli.doctor;
 
 import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.cli.doctor.HostFacts.Address;
 import dev.sluice.cli.doctor.HostFacts.Device;
 import dev.sluice.cli.doctor.HostFacts.Subject;
 import dev.sluice.config.Diagnostic;
@@ -13,6 +12,7 @@ import dev.sluice.diagnose.firewall.FirewallRule;
 import dev.sluice.diagnose.firewall.IneffectiveRule;
 import dev.sluice.diagnose.otherdaemons.OtherDaemons;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.lvs.Permanent;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -40,20 +40,18 @@ final class ConfigurationCheck {
     this.configuration = subject.loaded().configuration();
   }
 
-  static List<Finding> examine(HostFacts facts, Subject subject, boolean ipvs) {
+  static List<Finding> examine(
+      HostFacts facts, Subject subject, List<ForwardedService> services, boolean ipvs) {
     var check =
         new ConfigurationCheck(
-            facts,
-            ipvs
-                ? new Subject(subject.file(), subject.loaded().forIpvs(), subject.ways())
-                : subject);
+            facts, ipvs ? new Subject(subject.file(), subject.loaded().forIpvs()) : subject);
     check.file();
     check.scripts();
     check.configuration.vrrpInstances().forEach(check::instance);
     check.hiddenVips();
     check.nonlocalBind();
     if (!ipvs) {
-      check.firewall();
+      check.firewall(services);
     }
     return check.findings;
   }
@@ -113,7 +111,8 @@ final class ConfigurationCheck {
     boolean unicast = instance.unicast();
     InetAddress source =
         unicast ? instance.transport().unicastSource() : instance.transport().multicastSource();
-    if (source != null && facts.addresses().stream().noneMatch(a -> a.address().equals(source))) {
+    if (source != null
+        && facts.kernel().addresses().stream().noneMatch(a -> a.address().equals(source))) {
       findings.add(
           Finding.fail(
               instance.name(),
@@ -152,10 +151,10 @@ final class ConfigurationCheck {
   /** A VIP on lo: this machine was made a real server of the service it is to direct. */
   private void hiddenVips() {
     Set<InetAddress> vips = OtherDaemons.vips(configuration);
-    for (Address a : facts.addresses()) {
-      if (a.device().equals("lo")
+    for (InterfaceAddress a : facts.kernel().addresses()) {
+      if (vips.contains(a.address())
           && !a.address().isLoopbackAddress()
-          && vips.contains(a.address())) {
+          && facts.kernel().nameOf(a.ifindex()).equals("lo")) {
         String vip = Addresses.text(a.address());
         findings.add(
             Finding.warn(
@@ -183,7 +182,7 @@ final class ConfigurationCheck {
     if (!needed) {
       return;
     }
-    String value = facts.sysctls().getOrDefault(sysctl, "0");
+    String value = facts.kernel().sysctl(sysctl).orElse("0");
     findings.add(
         value.equals("0")
             ? Finding.warn(
@@ -195,10 +194,11 @@ final class ConfigurationCheck {
   }
 
   /** A rule about a VIP that is forwarded before netfilter sees it does nothing. */
-  private void firewall() {
+  private void firewall(List<ForwardedService> services) {
     Map<InetAddress, Set<Integer>> vips = new LinkedHashMap<>();
-    configuration
-        .virtualServers()
+    services.stream()
+        .map(ForwardedService::key)
+        .filter(s -> s.mark() == 0)
         .forEach(s -> vips.computeIfAbsent(s.address(), _ -> new HashSet<>()).add(s.port()));
     vips.forEach((vip, ports) -> {
       for (FirewallRule rule : facts.firewall()) {

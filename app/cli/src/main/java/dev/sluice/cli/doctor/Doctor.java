@@ -4,12 +4,12 @@ import dev.sluice.cli.doctor.Finding.Level;
 import dev.sluice.cli.doctor.HostFacts.Bpf;
 import dev.sluice.cli.doctor.HostFacts.Device;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.linux.Sysctl;
 import dev.sluice.lvs.Permanent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Judges a machine that is to be a director. Pure: facts in, findings out, in a fixed order.
@@ -17,8 +17,6 @@ import org.jspecify.annotations.Nullable;
  * needs.
  */
 public final class Doctor {
-  private static final int[] TCX_SINCE = {6, 6};
-
   private final HostFacts facts;
   private final List<Finding> findings = new ArrayList<>();
 
@@ -26,23 +24,13 @@ public final class Doctor {
     this.facts = facts;
   }
 
-  /** Collects the findings about a machine. */
-  public static List<Finding> examine(HostFacts facts) {
-    return examine(facts, List.of());
-  }
-
   /**
-   * Judges the machine of a running daemon.
+   * Collects the findings about a machine.
    *
-   * @param byHand its services that no configuration has
+   * @param byHand the services of a running daemon that no configuration has
+   * @param plane IPVS needs no BPF, takes any device, and comes behind the firewall
    */
-  public static List<Finding> examine(HostFacts facts, List<ForwardedService> byHand) {
-    return examine(facts, byHand, PlaneCheck.XDP);
-  }
-
-  /** The same for a plane: IPVS needs no BPF, takes any device, and comes behind the firewall. */
-  public static List<Finding> examine(
-      HostFacts facts, List<ForwardedService> byHand, PlaneCheck plane) {
+  static List<Finding> examine(HostFacts facts, List<ForwardedService> byHand, PlaneCheck plane) {
     boolean ipvs = plane.ipvs();
     var doctor = new Doctor(facts);
     doctor.findings.add(Finding.ok("kernel", "Linux " + facts.kernelRelease()));
@@ -57,18 +45,20 @@ public final class Doctor {
     }
     doctor.sysctls();
     var services = new ArrayList<>(byHand);
-    Configuration configuration = configuration(facts);
+    Configuration configuration = facts.configuration();
     if (configuration != null) {
       services.addAll(ForwardedService.of(configuration));
     }
     doctor.findings.addAll(ForwardingCheck.examine(facts, services, ipvs));
-    doctor.findings.addAll(PortRangeCheck.examine(facts.sysctls(), services));
+    doctor.findings.addAll(FullNatCheck.portRange(facts.kernel(), services));
     if (facts.subject() != null) {
-      doctor.findings.addAll(ConfigurationCheck.examine(facts, facts.subject(), ipvs));
-      doctor.findings.addAll(
-          FullNatCheck.examine(facts.subject().loaded().configuration(), facts.subject().ways()));
+      doctor.findings.addAll(ConfigurationCheck.examine(facts, facts.subject(), services, ipvs));
     }
+    doctor.findings.addAll(FullNatCheck.takeover(facts.kernel(), configuration));
     doctor.findings.addAll(OtherDaemonsCheck.examine(facts, ipvs));
+    if (!ipvs) {
+      doctor.findings.addAll(StackCheck.examine(facts.kernel(), configuration, services));
+    }
     return List.copyOf(doctor.findings);
   }
 
@@ -191,7 +181,7 @@ public final class Doctor {
 
   private void sysctls() {
     for (Device device : facts.devices()) {
-      int ignore = effective("arp_ignore", device.name());
+      int ignore = facts.kernel().effective("arp_ignore", device.name());
       if (ignore >= 3 && ignore <= 8) {
         findings.add(
             Finding.fail(
@@ -201,18 +191,18 @@ public final class Doctor {
                     + ignore
                     + ": it may leave ARP requests for a VIP unanswered",
                 Permanent.sysctl(
-                    "net.ipv4.conf.all.arp_ignore=0 net.ipv4.conf."
-                        + dotted(device)
-                        + ".arp_ignore=0")));
+                    "net.ipv4.conf.all.arp_ignore=0 "
+                        + Sysctl.dotted("ipv4", device.name(), "arp_ignore")
+                        + "=0")));
       }
-      if (effective("rp_filter", device.name()) == 1) {
+      if (facts.kernel().effective("rp_filter", device.name()) == 1) {
         findings.add(
             Finding.warn(
                 "rp_filter",
                 device.name()
                     + " is strict: packets that are not load-balanced are dropped if the return"
                     + " route uses another interface",
-                Permanent.sysctl("net.ipv4.conf." + dotted(device) + ".rp_filter=2")));
+                Permanent.sysctl(Sysctl.dotted("ipv4", device.name(), "rp_filter") + "=2")));
       }
     }
     if (findings.stream().noneMatch(f -> f.subject().equals("arp_ignore"))) {
@@ -223,44 +213,9 @@ public final class Doctor {
     }
   }
 
-  /** A device's name within that of a setting: sysctl(8) writes its dots as slashes. */
-  static String dotted(Device device) {
-    return device.name().replace('.', '/');
-  }
-
-  /** The kernel takes the greater of "all" and the device's own value. */
-  private int effective(String setting, String device) {
-    return Math.max(value(setting, "all"), value(setting, device));
-  }
-
-  private int value(String setting, String scope) {
-    String text = facts.sysctls().get("net.ipv4.conf." + scope + "." + setting);
-    return text != null && text.matches("[0-9]{1,4}") ? Integer.parseInt(text) : 0;
-  }
-
   /** Whether the configuration needs the machine to forward packets. */
   private boolean forwards() {
-    Configuration configuration = configuration(facts);
+    Configuration configuration = facts.configuration();
     return configuration == null || !configuration.virtualServers().isEmpty();
-  }
-
-  static @Nullable Configuration configuration(HostFacts facts) {
-    return facts.subject() == null ? null : facts.subject().loaded().configuration();
-  }
-
-  /** Whether a kernel release is at least this version; one that cannot be read is. */
-  static boolean atLeast(String release, int[] version) {
-    var numbers = java.util.regex.Pattern.compile("^(\\d+)\\.(\\d+)").matcher(release);
-    if (!numbers.find()) {
-      return true;
-    }
-    int major = Integer.parseInt(numbers.group(1));
-    int minor = Integer.parseInt(numbers.group(2));
-    return major > version[0] || (major == version[0] && minor >= version[1]);
-  }
-
-  /** Whether a kernel of this release has tcx. */
-  static boolean hasTcx(String release) {
-    return atLeast(release, TCX_SINCE);
   }
 }

@@ -16,6 +16,7 @@ import dev.sluice.cli.doctor.ServiceCheck.Daemon;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.diagnose.firewall.DroppingChain;
+import dev.sluice.diagnose.machine.LiveKernel;
 import dev.sluice.diagnose.otherdaemons.OtherDaemons;
 import io.avaje.json.JsonWriter;
 import io.avaje.json.stream.JsonStream;
@@ -72,25 +73,22 @@ public final class DoctorVerb implements Verb {
       findings.addAll(ServiceCheck.examineFile(daemon));
       judged = own != null && Files.isReadable(own) ? own : null;
     }
-    HostFacts facts = HostProbe.probe(judged);
-    Configuration configuration =
-        facts.subject() == null ? null : facts.subject().loaded().configuration();
-    PlaneCheck plane = PlaneCheck.of(daemon, configuration);
-    findings.addAll(
-        Doctor.examine(
-            facts, running == null ? List.of() : ForwardedService.byHand(running), plane));
-    if (!plane.ipvs()) {
-      findings.addAll(StackCheck.examine(facts));
+    try (var kernel = new LiveKernel()) {
+      HostFacts facts = HostProbe.probe(kernel, judged);
+      Configuration configuration = facts.configuration();
+      List<ForwardedService> byHand =
+          running == null ? List.of() : ForwardedService.byHand(running);
+      findings.addAll(Doctor.examine(facts, byHand, PlaneCheck.of(daemon, configuration)));
+      findings.addAll(
+          BfdPortCheck.examine(
+              configuration, daemon == null ? 0 : daemon.pid(), OtherDaemons::holder));
+      findings.addAll(RunningCheck.examine(daemon));
+      findings.addAll(TcOrderCheck.examine(daemon));
+      findings.addAll(ClientsCheck.examine(daemon, configuration));
+      findings.addAll(AdvertsCheck.examine(daemon, configuration, DroppingChain::read));
+      findings.addAll(FullNatCheck.localAddresses(kernel, configuration));
+      findings.addAll(FloatingCheck.examine(configuration));
     }
-    findings.addAll(
-        BfdPortCheck.examine(
-            configuration, daemon == null ? 0 : daemon.pid(), OtherDaemons::holder));
-    findings.addAll(RunningCheck.examine(daemon));
-    findings.addAll(TcOrderCheck.examine(daemon));
-    findings.addAll(ClientsCheck.examine(daemon, configuration));
-    findings.addAll(AdvertsCheck.examine(daemon, configuration, DroppingChain::read));
-    findings.addAll(LocalAddressCheck.examine(configuration));
-    findings.addAll(FloatingCheck.examine(configuration));
     findings.addAll(PeersCheck.examine(daemon));
     findings.addAll(ServiceCheck.examineTable(daemon == null ? null : daemon.plane().table()));
 

@@ -1,28 +1,38 @@
 package dev.sluice.cli.doctor;
 
 import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.cli.doctor.HostFacts.Address;
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.diagnose.firewall.FirewallRule;
 import dev.sluice.diagnose.firewall.MarkingRule;
 import dev.sluice.diagnose.firewall.SourceNat;
-import dev.sluice.diagnose.symptom.ForwardingRemedy;
+import dev.sluice.diagnose.machine.ForwardingRemedy;
+import dev.sluice.diagnose.machine.MachineRules;
+import dev.sluice.diagnose.machine.Obstacle;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Sysctl;
+import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.lvs.Permanent;
+import dev.sluice.lvs.ServiceTable.Real;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the kernel's forwarding and netfilter for virtual services: answers of NAT's servers are
- * forwarded, and marks and masquerading, which IPVS takes from the firewall, have to come from
- * elsewhere.
+ * Prints what {@link MachineRules} finds. It adds the firewall's marks and masquerading, which IPVS
+ * uses and the eBPF plane bypasses.
  */
 final class ForwardingCheck {
-  private static final String IPV4 = "net.ipv4.ip_forward";
-  private static final String IPV6 = ForwardingRemedy.IPV6;
+  private static final String SUBJECT = "ip_forward";
+  private static final int NAMED = 4;
 
   private final HostFacts facts;
   private final List<ForwardedService> services;
@@ -35,7 +45,7 @@ final class ForwardingCheck {
 
   static List<Finding> examine(HostFacts facts, List<ForwardedService> services, boolean ipvs) {
     var check = new ForwardingCheck(facts, services);
-    check.forwarding();
+    check.applyRules(ipvs);
     if (!ipvs) {
       check.masquerading();
       services.stream().filter(s -> !s.reached()).forEach(check::mark);
@@ -43,36 +53,80 @@ final class ForwardingCheck {
     return check.findings;
   }
 
-  private void forwarding() {
-    List<String> v4 = names(services.stream().filter(s -> s.nat() && !s.ipv6()).toList());
-    List<String> v6 = names(services.stream().filter(s -> s.nat() && s.ipv6()).toList());
-    String value = facts.sysctls().getOrDefault(IPV4, "unknown");
-    if (v4.isEmpty()) {
+  private void applyRules(boolean ipvs) {
+    Configuration configuration =
+        Objects.requireNonNullElseGet(facts.configuration(), Configuration::empty);
+    var rules = new MachineRules(configuration, facts.kernel(), ipvs);
+    Map<Obstacle, List<ForwardedService>> obstacles = new LinkedHashMap<>();
+    Set<Finding> doubts = new LinkedHashSet<>();
+    Set<String> faulty = new HashSet<>();
+    for (ForwardedService service : services) {
+      for (MachineRules.Violation violation : rules.check(service.key(), service.servers())) {
+        obstacles.computeIfAbsent(violation.obstacle(), _ -> new ArrayList<>()).add(service);
+        if (violation.obstacle() instanceof Obstacle.ForwardingOff) {
+          faulty.add(globalSetting(service));
+        }
+      }
+      for (Real server : service.servers()) {
+        rules
+            .settingsThatMayDrop(service.key(), server)
+            .forEach((device, setting) -> doubts.add(mayDrop(device, setting)));
+      }
+    }
+    obstacles.forEach((obstacle, affected) -> findings.add(failure(obstacle, names(affected))));
+    findings.addAll(doubts);
+    for (String setting : List.of(ForwardingRemedy.IPV4, ForwardingRemedy.IPV6)) {
+      if (!faulty.contains(setting)) {
+        describe(setting);
+      }
+    }
+  }
+
+  private static String globalSetting(ForwardedService service) {
+    return service.key().ipv6() ? ForwardingRemedy.IPV6 : ForwardingRemedy.IPV4;
+  }
+
+  private Finding failure(Obstacle obstacle, String affected) {
+    if (obstacle instanceof Obstacle.ForwardingOff(String setting)) {
+      String fact =
+          "%s is 0: the answers of the servers with NAT or full NAT of %s are dropped"
+              .formatted(setting, affected);
+      return Finding.fail(SUBJECT, fact, remedy(setting) + unlessNotMeant())
+          .covering(ProblemCode.FORWARDING_OFF, setting);
+    }
+    return Finding.of(Finding.Level.FAIL, "local address", obstacle.problem(affected));
+  }
+
+  private Finding mayDrop(String device, String setting) {
+    String fact = device + " has it switched off: server replies that arrive there are dropped";
+    return Finding.warn(SUBJECT, fact, remedy(setting));
+  }
+
+  private String remedy(String setting) {
+    return ForwardingRemedy.of(setting, facts.defaultRoutes().learned());
+  }
+
+  /** The line about the global setting of an IP version whose replies are not dropped. */
+  private void describe(String setting) {
+    String value = facts.kernel().sysctl(setting).orElse("unknown");
+    boolean needed =
+        services.stream().anyMatch(s -> s.translates() && globalSetting(s).equals(setting));
+    if (needed && value.equals("0")) {
+      findings.add(
+          Finding.ok(
+              SUBJECT,
+              "0; not needed if the servers' interfaces forward, or the servers are local"));
+    } else if (needed) {
+      findings.add(Finding.ok(SUBJECT, value + "; NAT needs it"));
+      if (setting.equals(ForwardingRemedy.IPV6) && !facts.defaultRoutes().present()) {
+        advertisements();
+      }
+    } else if (setting.equals(ForwardingRemedy.IPV4)) {
       String use =
           services.isEmpty()
               ? "; NAT needs it to be 1, direct routing does not"
               : "; not needed for direct routing";
-      findings.add(Finding.ok("ip_forward", value + use));
-    } else {
-      forwarding(IPV4, value, v4);
-      for (HostFacts.Device device : facts.devices()) {
-        String own = "net.ipv4.conf." + device.name() + ".forwarding";
-        if (!value.equals("0") && "0".equals(facts.sysctls().get(own))) {
-          findings.add(
-              Finding.warn(
-                  "ip_forward",
-                  device.name()
-                      + " has it switched off: server replies that arrive there are dropped",
-                  Permanent.sysctl("net.ipv4.conf." + Doctor.dotted(device) + ".forwarding=1")));
-        }
-      }
-    }
-    if (!v6.isEmpty()) {
-      String value6 = facts.sysctls().getOrDefault(IPV6, "unknown");
-      forwarding(IPV6, value6, v6);
-      if (!value6.equals("0") && !facts.defaultRoutes().present()) {
-        advertisements();
-      }
+      findings.add(Finding.ok(SUBJECT, value + use));
     }
   }
 
@@ -83,14 +137,10 @@ final class ForwardingCheck {
             .map(HostFacts.Device::name)
             .filter(
                 d -> !d.startsWith("sluice-")) // these hold announced addresses, and have no router
-            .filter(d -> "1".equals(facts.sysctls().get("net.ipv6.conf." + d + ".accept_ra")))
-            .filter(d -> !"0".equals(facts.sysctls().get("net.ipv6.conf." + d + ".forwarding")))
+            .filter(d -> ipv6Setting(d, "accept_ra").equals("1"))
+            .filter(d -> !ipv6Setting(d, "forwarding").equals("0"))
             .toList();
-    List<String> taught =
-        deaf.stream()
-            .filter(
-                d -> facts.addresses().stream().anyMatch(a -> a.learned() && a.device().equals(d)))
-            .toList();
+    List<String> taught = deaf.stream().filter(this::hasLearnedAddress).toList();
     if (!deaf.isEmpty()) {
       findings.add(
           Finding.warn(
@@ -104,19 +154,15 @@ final class ForwardingCheck {
     }
   }
 
-  private void forwarding(String sysctl, String value, List<String> services) {
-    String of = String.join(", ", services);
-    findings.add(
-        value.equals("0")
-            ? Finding.fail(
-                    "ip_forward",
-                    sysctl
-                        + " is 0: the answers of the servers with NAT or full NAT of "
-                        + of
-                        + " are dropped",
-                    ForwardingRemedy.of(sysctl, facts.defaultRoutes().learned()) + unlessNotMeant())
-                .covering(ProblemCode.FORWARDING_OFF, sysctl)
-            : Finding.ok("ip_forward", value + "; NAT needs it"));
+  private String ipv6Setting(String device, String name) {
+    return facts.kernel().sysctl(Sysctl.dotted("ipv6", device, name)).orElse("");
+  }
+
+  /** Addresses from router advertisements have a lifetime; so have ours, which are marked. */
+  private boolean hasLearnedAddress(String device) {
+    return facts.kernel().addresses().stream()
+        .filter(a -> !a.ipv4() && (a.flags() & InterfaceAddress.PERMANENT) == 0 && !a.movable())
+        .anyMatch(a -> facts.kernel().nameOf(a.ifindex()).equals(device));
   }
 
   /** Nobody asked for NAT where lb_kind is missing or misspelt. */
@@ -132,21 +178,20 @@ final class ForwardingCheck {
   }
 
   /** A few, and how many more. */
-  private static List<String> names(List<ForwardedService> services) {
-    List<String> names = new ArrayList<>();
-    services.stream().limit(4).map(ForwardedService::name).forEach(names::add);
-    if (services.size() > 4) {
-      names.add((services.size() - 4) + " more");
-    }
-    return names;
+  private static String names(List<ForwardedService> services) {
+    int more = services.size() - NAMED;
+    return String.join(", ", services.stream().limit(NAMED).map(ForwardedService::name).toList())
+        + (more > 0 ? ", " + more + " more" : "");
   }
 
   /** Settings that hide clients from NAT's servers under IPVS, and do not here. */
   private void masquerading() {
-    Set<InetAddress> servers = new LinkedHashSet<>();
-    services.stream()
-        .filter(s -> s.nat() && !s.fullNat())
-        .forEach(s -> servers.addAll(s.servers()));
+    Set<InetAddress> servers =
+        services.stream()
+            .flatMap(s -> s.serversWith(ForwardingMethod.NAT))
+            .map(server -> server.key().address())
+            .filter(address -> !address.isAnyLocalAddress())
+            .collect(Collectors.toSet());
     if (servers.isEmpty()) {
       return;
     }
@@ -177,11 +222,12 @@ final class ForwardingCheck {
 
   /** Our address on the link with one of the servers. */
   private @Nullable InetAddress ours(@Nullable String device, Set<InetAddress> servers) {
-    for (Address a : facts.addresses()) {
-      if (device == null || a.device().equals(device)) {
+    for (InterfaceAddress a : facts.kernel().addresses()) {
+      String holder = facts.kernel().nameOf(a.ifindex());
+      if (device == null || holder.equals(device)) {
         var network = new FirewallRule.Network(a.address(), a.prefixLength());
         var link = new FirewallRule("", "", List.of(network));
-        if (!a.device().equals("lo") && servers.stream().anyMatch(link::names)) {
+        if (!holder.equals("lo") && servers.stream().anyMatch(link::names)) {
           return a.address();
         }
       }
@@ -191,7 +237,7 @@ final class ForwardingCheck {
 
   /** A service whose mark nothing makes, with what would. */
   private void mark(ForwardedService service) {
-    String subject = "fwmark " + service.mark();
+    String subject = "fwmark " + service.key().mark();
     String where =
         service.byHand()
             ? "in the configuration, with its real_servers: virtual_server " + subject + " { "
@@ -200,7 +246,7 @@ final class ForwardingCheck {
     boolean found = false;
     for (FirewallRule rule : facts.firewall()) {
       MarkingRule marking = MarkingRule.of(rule).orElse(null);
-      if (marking == null || marking.mark() != service.mark()) {
+      if (marking == null || marking.mark() != service.key().mark()) {
         continue;
       }
       found = true;

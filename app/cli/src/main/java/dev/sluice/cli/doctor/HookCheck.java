@@ -20,7 +20,7 @@ final class HookCheck {
 
   private HookCheck(HostFacts facts) {
     this.facts = facts;
-    Configuration configuration = Doctor.configuration(facts);
+    Configuration configuration = facts.configuration();
     chosen = configuration == null ? List.of() : configuration.lvs().nativeXdp();
   }
 

@@ -1,12 +1,13 @@
 package dev.sluice.cli.doctor;
 
 import dev.sluice.config.LoadResult;
+import dev.sluice.config.model.Configuration;
 import dev.sluice.diagnose.firewall.FirewallRule;
+import dev.sluice.diagnose.machine.Kernel;
 import dev.sluice.linux.Ipv6DefaultRoutes;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -17,8 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param kernelRelease as uname -r says
  * @param capabilities those we have, by the names of capabilities(7) without CAP_
  * @param libbpf where the library lies; null: nowhere that the loader looks
- * @param sysctls by dotted name; absent: this kernel has none of the name
- * @param addresses of every interface
+ * @param kernel interfaces, addresses, routes and sysctls, as the daemon reads them
  * @param defaultRoutes for IPv6
  * @param routers other programs that speak VRRP or fill IPVS: keepalived
  * @param ipvs services in the kernel's own IPVS
@@ -34,8 +34,7 @@ public record HostFacts(
     Bpf bpf,
     @Nullable String libbpf,
     List<Device> devices,
-    Map<String, String> sysctls,
-    List<Address> addresses,
+    Kernel kernel,
     Ipv6DefaultRoutes defaultRoutes,
     List<Router> routers,
     List<IpvsService> ipvs,
@@ -48,11 +47,14 @@ public record HostFacts(
   public HostFacts {
     capabilities = Set.copyOf(capabilities);
     devices = List.copyOf(devices);
-    sysctls = Map.copyOf(sysctls);
-    addresses = List.copyOf(addresses);
     routers = List.copyOf(routers);
     ipvs = List.copyOf(ipvs);
     firewall = List.copyOf(firewall);
+  }
+
+  /** The configuration of the subject; null: none was named. */
+  @Nullable Configuration configuration() {
+    return subject == null ? null : subject.loaded().configuration();
   }
 
   /**
@@ -94,17 +96,6 @@ public record HostFacts(
       boolean stacked) {}
 
   /**
-   * An address and where it stands.
-   *
-   * @param learned an IPv6 address that the kernel made from a router's advertisement
-   */
-  public record Address(String device, InetAddress address, int prefixLength, boolean learned) {
-    Address(String device, InetAddress address, int prefixLength) {
-      this(device, address, prefixLength, false);
-    }
-  }
-
-  /**
    * A running keepalived of this network namespace.
    *
    * @param configFile the file it runs by, as its command line names it
@@ -115,10 +106,6 @@ public record HostFacts(
   /** A virtual service in the kernel's IPVS, by address. */
   public record IpvsService(InetAddress address, int port, String protocol) {}
 
-  /**
-   * The configuration to judge by.
-   *
-   * @param ways the devices that lead to servers with full NAT whose local address it does not name
-   */
-  public record Subject(Path file, LoadResult loaded, Map<InetAddress, String> ways) {}
+  /** The configuration to judge by. */
+  public record Subject(Path file, LoadResult loaded) {}
 }

@@ -1,6 +1,5 @@
 package dev.sluice.cli.doctor;
 
-import dev.sluice.cli.doctor.HostFacts.Address;
 import dev.sluice.cli.doctor.HostFacts.Bpf;
 import dev.sluice.cli.doctor.HostFacts.Device;
 import dev.sluice.cli.doctor.HostFacts.Router;
@@ -8,34 +7,30 @@ import dev.sluice.cli.doctor.HostFacts.Subject;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
-import dev.sluice.config.PortRange;
 import dev.sluice.diagnose.firewall.FirewallRules;
+import dev.sluice.diagnose.machine.Kernel;
 import dev.sluice.diagnose.otherdaemons.OtherDaemon;
 import dev.sluice.diagnose.otherdaemons.OtherDaemonFile;
 import dev.sluice.diagnose.otherdaemons.OtherDaemons;
 import dev.sluice.linux.Capabilities;
 import dev.sluice.linux.Ipv6DefaultRoutes;
+import dev.sluice.linux.KernelVersion;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.bpf.BpfFeatures;
-import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.LinkStack;
-import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.linux.process.Processes;
 import dev.sluice.linux.process.ProgramOutput;
 import dev.sluice.linux.process.RealTime;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.Inet6Address;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -68,23 +63,8 @@ public final class HostProbe {
    *
    * @param file the configuration to judge by; null: none
    */
-  public static HostFacts probe(@Nullable Path file) {
-    List<Link> links;
-    List<Address> addresses;
-    try (var netlink = RouteNetlink.open()) {
-      links = netlink.links();
-      Map<Integer, String> names =
-          links.stream().collect(Collectors.toMap(Link::index, Link::name));
-      addresses =
-          netlink.addresses().stream()
-              .map(a ->
-                  new Address(
-                      names.getOrDefault(a.ifindex(), "?"),
-                      a.address(),
-                      a.prefixLength(),
-                      learned(a)))
-              .toList();
-    }
+  static HostFacts probe(Kernel kernel, @Nullable Path file) {
+    List<Link> links = kernel.links();
     var stack = new LinkStack(links);
     List<Device> devices =
         links.stream()
@@ -99,8 +79,7 @@ public final class HostProbe {
         bpf(release),
         libbpf(),
         devices,
-        sysctls(devices),
-        addresses,
+        kernel,
         Ipv6DefaultRoutes.read(),
         routers(processes),
         KernelIpvsTable.parse(lines(Path.of("/proc/net/ip_vs"))),
@@ -108,22 +87,7 @@ public final class HostProbe {
         clockDaemon(processes),
         lines(Path.of("/etc/group")).stream().anyMatch(l -> l.startsWith("sluice:")),
         realTime(),
-        file == null ? null : subject(file, links));
-  }
-
-  /** Those have a lifetime; so have ours, which say whose they are. */
-  private static boolean learned(InterfaceAddress a) {
-    return a.address() instanceof Inet6Address
-        && (a.flags() & InterfaceAddress.PERMANENT) == 0
-        && !a.movable();
-  }
-
-  private static Subject subject(Path file, List<Link> links) {
-    LoadResult loaded = load(file);
-    Map<Integer, String> names = links.stream().collect(Collectors.toMap(Link::index, Link::name));
-    try (var netlink = RouteNetlink.open()) {
-      return new Subject(file, loaded, FullNatCheck.ways(loaded, netlink, names));
-    }
+        file == null ? null : new Subject(file, load(file)));
   }
 
   static LoadResult load(Path file) {
@@ -146,7 +110,7 @@ public final class HostProbe {
         Files.exists(Path.of("/sys/kernel/btf/vmlinux")),
         lines(Path.of("/proc/filesystems")).stream().anyMatch(l -> l.endsWith("\tbpf")),
         mounted,
-        hasFunction("tcx_prog_attach") || Doctor.hasTcx(release),
+        hasFunction("tcx_prog_attach") || KernelVersion.parse(release).atLeast(6, 6),
         hasFunction("bpf_skb_ct_lookup"),
         !Sysctl.read("net.core.bpf_jit_enable").orElse("1").equals("0"));
   }
@@ -211,32 +175,6 @@ public final class HostProbe {
       }
     }
     return on;
-  }
-
-  private static Map<String, String> sysctls(List<Device> devices) {
-    Map<String, String> values = new HashMap<>();
-    for (String name :
-        List.of(
-            "net.ipv4.ip_forward",
-            PortRange.SYSCTL,
-            "net.ipv6.conf.all.forwarding",
-            "net.ipv4.ip_nonlocal_bind",
-            "net.ipv6.ip_nonlocal_bind")) {
-      Sysctl.read(name).ifPresent(v -> values.put(name, v));
-    }
-    List<String> scopes = new ArrayList<>(List.of("all"));
-    devices.forEach(d -> scopes.add(d.name()));
-    for (String scope : scopes) {
-      for (String setting : List.of("arp_ignore", "arp_announce", "rp_filter", "forwarding")) {
-        Sysctl.read(Sysctl.of("ipv4", scope, setting))
-            .ifPresent(v -> values.put("net.ipv4.conf." + scope + "." + setting, v));
-      }
-      for (String setting : List.of("accept_ra", "forwarding")) {
-        Sysctl.read(Sysctl.of("ipv6", scope, setting))
-            .ifPresent(v -> values.put("net.ipv6.conf." + scope + "." + setting, v));
-      }
-    }
-    return values;
   }
 
   static String nameOf(long pid) {

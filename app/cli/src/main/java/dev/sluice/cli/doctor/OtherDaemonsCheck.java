@@ -20,7 +20,7 @@ final class OtherDaemonsCheck {
   /** With {@code ipvs} the kernel's table is sluice's, whose daemon names the entries of others. */
   static List<Finding> examine(HostFacts facts, boolean ipvs) {
     List<Finding> findings = new ArrayList<>();
-    Configuration ours = Doctor.configuration(facts);
+    Configuration ours = facts.configuration();
     facts.routers().forEach(router -> findings.add(router(router, ours)));
     if (!ipvs && !facts.ipvs().isEmpty()) {
       findings.add(ipvs(facts.ipvs(), ours));

@@ -29,12 +29,12 @@ import java.util.stream.Collectors;
 public final class RoutedServers {
   private RoutedServers() {}
 
-  /** Adds a warning for each of them to a result; keepalived's exit status stays as it is. */
-  public static LoadResult judged(LoadResult loaded) {
-    List<Diagnostic> all = new ArrayList<>(loaded.diagnostics());
+  /** A warning of {@code check} for each of them. */
+  public static List<Diagnostic> warnings(LoadResult loaded) {
+    List<Diagnostic> all = new ArrayList<>();
     List<Symptom.BehindRouter> signs = signs(loaded.configuration());
     if (signs.isEmpty()) {
-      return loaded;
+      return all;
     }
     var names = NameLookup.of(loaded.configuration());
     for (Symptom.BehindRouter sign : signs) {
@@ -53,13 +53,7 @@ public final class RoutedServers {
               false,
               List.of()));
     }
-    return new LoadResult(
-        loaded.configuration(),
-        all,
-        loaded.verdict(),
-        loaded.positions(),
-        loaded.onIpvs(),
-        loaded.text());
+    return all;
   }
 
   /** Those of a configuration. */

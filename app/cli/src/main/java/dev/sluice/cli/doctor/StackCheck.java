@@ -3,10 +3,10 @@ package dev.sluice.cli.doctor;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.diagnose.machine.Kernel;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.LinkStack;
-import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.lvs.Permanent;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -33,22 +33,16 @@ final class StackCheck {
   }
 
   /** Judges the interfaces of this namespace. */
-  static List<Finding> examine(HostFacts facts) {
-    try (RouteNetlink netlink = RouteNetlink.open()) {
-      return examine(
-          new LinkStack(netlink.links()), facts.addresses(), Doctor.configuration(facts));
-    }
-  }
-
   static List<Finding> examine(
-      LinkStack stack, List<HostFacts.Address> addresses, @Nullable Configuration configuration) {
+      Kernel kernel, @Nullable Configuration configuration, List<ForwardedService> services) {
+    var stack = new LinkStack(kernel.links());
     var check = new StackCheck(stack);
     stack.links().forEach(check::vlan);
     if (configuration != null) {
       configuration.lvs().nativeXdp().forEach(name -> stack.link(name).ifPresent(check::nativeXdp));
       if (stack.links().stream().anyMatch(link -> link.vrfTable() != 0)) {
-        addresses.forEach(a -> check.place(a.address(), a.device()));
-        check.vrfs(configuration);
+        kernel.addresses().forEach(a -> check.place(a.address(), kernel.nameOf(a.ifindex())));
+        check.vrfs(configuration, services);
       }
     }
     return check.findings;
@@ -112,7 +106,7 @@ final class StackCheck {
     vrfsOfAddress.computeIfAbsent(address, _ -> new TreeSet<>()).add(vrf);
   }
 
-  private void vrfs(Configuration configuration) {
+  private void vrfs(Configuration configuration, List<ForwardedService> services) {
     for (var instance : configuration.vrrpInstances()) {
       Stream.concat(
               instance.held().addresses().stream(), instance.held().excludedAddresses().stream())
@@ -140,7 +134,7 @@ final class StackCheck {
                 "use different addresses, or a network namespace with its own daemon for each"));
       }
     });
-    if (ForwardedService.of(configuration).stream().anyMatch(s -> s.mark() != 0)) {
+    if (services.stream().anyMatch(s -> s.key().mark() != 0)) {
       findings.add(
           Finding.warn(
               "vrf",

@@ -1,27 +1,21 @@
 package dev.sluice.cli.doctor;
 
+import static dev.sluice.cli.doctor.HealthyHost.AT_BOOT;
+import static dev.sluice.cli.doctor.HealthyHost.FILE;
+import static dev.sluice.cli.doctor.HealthyHost.SERVICE;
+import static dev.sluice.cli.doctor.HealthyHost.instance;
+import static dev.sluice.cli.doctor.HealthyHost.load;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.cli.doctor.Finding.Level;
-import dev.sluice.cli.doctor.HostFacts.Address;
 import dev.sluice.cli.doctor.HostFacts.Bpf;
 import dev.sluice.cli.doctor.HostFacts.Device;
 import dev.sluice.cli.doctor.HostFacts.IpvsService;
 import dev.sluice.cli.doctor.HostFacts.Router;
-import dev.sluice.cli.doctor.HostFacts.Subject;
-import dev.sluice.config.ConfigEnvironment;
-import dev.sluice.config.ConfigLoader;
-import dev.sluice.config.LoadResult;
-import dev.sluice.diagnose.firewall.FirewallRules;
-import dev.sluice.linux.Ipv6DefaultRoutes;
+import dev.sluice.diagnose.machine.LiveKernel;
 import dev.sluice.linux.netlink.Link;
-import dev.sluice.linux.netlink.LinkStack;
-import java.lang.reflect.Proxy;
 import java.net.InetAddress;
-import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -29,95 +23,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class DoctorTest {
-  private static final String AT_BOOT = " >> /etc/sysctl.d/zz-sluice.conf";
-
-  private static final Path FILE = Path.of("/etc/keepalived/keepalived.conf");
-  private static final Set<String> ROOT =
-      Set.of("NET_ADMIN", "NET_RAW", "BPF", "PERFMON", "SYS_ADMIN", "SYS_NICE");
-
-  /** A machine on which nothing is wrong; each test spoils one thing. */
-  private static final class HealthyHost {
-    String release = "6.18.0";
-    Set<String> capabilities = ROOT;
-    Bpf bpf = new Bpf(true, true, true, true, "/sys/fs/bpf", true, true, true);
-    @Nullable String libbpf = "/usr/lib/libbpf.so.1";
-    List<Device> devices = List.of(new Device("lo", null, true, 1500, Set.of(), false));
-    Map<String, String> sysctls = new HashMap<>(Map.of("net.ipv4.ip_forward", "0"));
-    List<Address> addresses = List.of();
-    Ipv6DefaultRoutes defaultRoutes = new Ipv6DefaultRoutes(true, List.of());
-    List<Router> routers = List.of();
-    List<IpvsService> ipvs = List.of();
-    List<String> firewall = List.of();
-    @Nullable String clock = "chronyd";
-    boolean group = true;
-    boolean realTime = true;
-    @Nullable Subject subject;
-    List<ForwardedService> byHand = List.of();
-
-    HealthyHost file(String text) {
-      subject = new Subject(FILE, load(text), Map.of());
-      return this;
-    }
-
-    List<Finding> examined() {
-      return Doctor.examine(
-          new HostFacts(
-              release,
-              capabilities,
-              bpf,
-              libbpf,
-              devices,
-              sysctls,
-              addresses,
-              defaultRoutes,
-              routers,
-              ipvs,
-              FirewallRules.parse(firewall),
-              clock,
-              group,
-              realTime,
-              subject),
-          byHand);
-    }
-
-    /** The findings that are not ok. */
-    List<String> complaints() {
-      return examined().stream()
-          .filter(f -> f.level() != Level.OK)
-          .map(f -> f.level() + " " + f.subject() + ": " + f.fact() + " -> " + f.remedy())
-          .toList();
-    }
-  }
-
-  private static LoadResult load(String text) {
-    return ConfigLoader.parse(FILE.toString(), text, machineWithEth0());
-  }
-
-  private static String instance(int vrid, String vip) {
-    return """
-    vrrp_instance VI {
-      interface eth0
-      virtual_router_id %d
-      virtual_ipaddress {
-        %s
-      }
-    }
-    """
-        .formatted(vrid, vip);
-  }
-
-  private static final String SERVICE =
-      """
-      virtual_server 192.0.2.10 80 {
-        lb_kind DR
-        protocol TCP
-        real_server 10.0.0.1 80 {
-          TCP_CHECK {
-          }
-        }
-      }
-      """;
-
   @Test
   void aGoodMachine() {
     var machine = new HealthyHost();
@@ -175,162 +80,6 @@ class DoctorTest {
         .anyMatch(c -> c.contains("192.0.2.10 becomes the sender") && c.contains("Linux 5.18"));
   }
 
-  private static final String NAT =
-      """
-      virtual_server 10.50.0.100 80 {
-        lb_kind NAT
-        protocol TCP
-        real_server 10.60.0.11 80 {
-          TCP_CHECK {
-          }
-        }
-      }
-      """;
-
-  @Test
-  void natNeedsTheKernelToForward() {
-    var machine = new HealthyHost().file(NAT);
-    assertThat(machine.complaints())
-        .contains(
-            "FAIL ip_forward: net.ipv4.ip_forward is 0: the answers of the servers with NAT or full NAT of"
-                + " 10.50.0.100:80/tcp are dropped -> sysctl -w"
-                + " net.ipv4.ip_forward=1"
-                + AT_BOOT);
-    machine.sysctls.put("net.ipv4.ip_forward", "1");
-    assertThat(machine.complaints()).noneMatch(c -> c.contains("forward"));
-    // Services that ipvsadm made need it as well, without any file.
-    machine.subject = null;
-    machine.sysctls.put("net.ipv4.ip_forward", "0");
-    assertThat(machine.complaints()).noneMatch(c -> c.contains("forward"));
-    InetAddress server = InetAddress.ofLiteral("10.60.0.11");
-    machine.byHand =
-        List.of(
-            new ForwardedService(
-                "10.0.0.1:80/tcp", 0, true, true, true, false, false, false, List.of(server)));
-    assertThat(machine.complaints()).anyMatch(c -> c.contains("10.0.0.1:80/tcp are dropped"));
-  }
-
-  private static final String NAT6 =
-      NAT.replace("10.50.0.100", "2001:db8:1::100").replace("10.60.0.11", "2001:db8:2::11");
-
-  /** The kernel would remove it with the first setting alone, and learn no other. */
-  @Test
-  void aDefaultRouteFromRouterAdvertisementsIsKept() {
-    var machine = new HealthyHost().file(NAT6);
-    machine.sysctls.put("net.ipv6.conf.all.forwarding", "0");
-    assertThat(machine.complaints())
-        .anyMatch(c -> c.endsWith("-> sysctl -w net.ipv6.conf.all.forwarding=1" + AT_BOOT));
-    machine.defaultRoutes = new Ipv6DefaultRoutes(true, List.of("eth0.7"));
-    assertThat(machine.complaints())
-        .anyMatch(c ->
-            c.endsWith(
-                "-> sysctl -w net.ipv6.conf.eth0/7.accept_ra=2 net.ipv6.conf.all.forwarding=1"
-                    + AT_BOOT));
-  }
-
-  @Test
-  void aDefaultRouteThatForwardingHasRemovedIsMissed() {
-    var machine = new HealthyHost().file(NAT6);
-    machine.devices =
-        List.of(
-            new Device("eth0", null, true, 1500, Set.of(), false),
-            new Device("eth1", null, true, 1500, Set.of(), false));
-    machine.sysctls.put("net.ipv6.conf.all.forwarding", "1");
-    for (String device : List.of("eth0", "eth1")) {
-      machine.sysctls.put("net.ipv6.conf." + device + ".forwarding", "1");
-      machine.sysctls.put("net.ipv6.conf." + device + ".accept_ra", "1");
-    }
-    assertThat(machine.complaints()).noneMatch(c -> c.contains("accept_ra"));
-    machine.defaultRoutes = new Ipv6DefaultRoutes(false, List.of());
-    assertThat(machine.complaints())
-        .anyMatch(c -> c.startsWith("WARN accept_ra: there is no default route for IPv6"));
-    InetAddress learned = InetAddress.ofLiteral("2001:db8:1::7");
-    machine.addresses = List.of(new Address("eth0", learned, 64, true));
-    assertThat(machine.complaints())
-        .anyMatch(
-            c -> c.endsWith("as on eth0 -> sysctl -w net.ipv6.conf.eth0.accept_ra=2" + AT_BOOT));
-    // It forwards elsewhere, and is a host there.
-    machine.sysctls.put("net.ipv6.conf.eth0.forwarding", "0");
-    machine.sysctls.put("net.ipv6.conf.eth1.accept_ra", "2");
-    assertThat(machine.complaints()).noneMatch(c -> c.contains("accept_ra"));
-  }
-
-  @Test
-  void whoMisspeltTheMethodHearsOfItBeforeTheKernelIsChanged() {
-    assertThat(new HealthyHost().file(NAT.replace("lb_kind NAT", "lb_kind RD")).complaints())
-        .anyMatch(c ->
-            c.startsWith("FAIL ip_forward")
-                && c.endsWith(
-                    "; or 'lb_kind DR', if that is intended: virtual_server 10.50.0.100:80/tcp has"
-                        + " no lb_kind that is understood"));
-  }
-
-  /** With IPVS it is what makes servers answer that have another way out. */
-  @Test
-  void masqueradingDoesNotHideClients() {
-    var machine = new HealthyHost().file(NAT);
-    machine.sysctls.put("net.ipv4.ip_forward", "1");
-    machine.addresses =
-        List.of(
-            new Address("eth0", InetAddress.ofLiteral("10.50.0.1"), 24),
-            new Address("eth1", InetAddress.ofLiteral("10.60.0.1"), 24));
-    machine.firewall = List.of("table ip n {", "chain post {", "oifname \"eth1\" masquerade");
-    assertThat(masquerade(machine))
-        .singleElement()
-        .asString()
-        .startsWith("WARN masquerade: table ip n, chain post: 'oifname \"eth1\" masquerade'")
-        .contains("-> 'lb_kind FNAT' instead of NAT")
-        .endsWith(
-            "on each server: ip route replace default via 10.60.0.1 # and in the saved network configuration");
-    machine.firewall = List.of("table ip n {", "chain post {", "oifname \"eth0\" masquerade");
-    assertThat(masquerade(machine)).as("the servers' own way out").isEmpty();
-  }
-
-  /** The plane takes a virtual address on the device that leads to the server, if there is one. */
-  @Test
-  void aTakeoverEndsConnectionsFromAnAddressThatStays() {
-    var machine = new HealthyHost();
-    machine.sysctls.put("net.ipv4.ip_forward", "1");
-    String file = instance(7, "192.0.2.10/24") + SERVICE.replace("DR", "FNAT");
-    InetAddress server = InetAddress.ofLiteral("10.0.0.1");
-    machine.subject = new Subject(FILE, load(file), Map.of(server, "eth1"));
-    assertThat(machine.complaints())
-        .anyMatch(
-            c -> c.startsWith("WARN full NAT: 10.0.0.1 is reached by eth1, which has no virtual"));
-    machine.subject = new Subject(FILE, load(file), Map.of(server, "eth0"));
-    assertThat(machine.complaints()).noneMatch(c -> c.contains("full NAT"));
-  }
-
-  @Test
-  void aWideRangeForProgramsLeavesFullNatFewPorts() {
-    var machine = new HealthyHost();
-    machine.sysctls.put("net.ipv4.ip_local_port_range", "1024\t65000");
-    machine.subject = new Subject(FILE, load(SERVICE), Map.of());
-    assertThat(machine.complaints()).noneMatch(c -> c.contains("ip_local_port_range"));
-    machine.subject = new Subject(FILE, load(SERVICE.replace("DR", "FNAT")), Map.of());
-    assertThat(machine.complaints())
-        .anyMatch(
-            c -> c.startsWith("WARN full NAT: net.ipv4.ip_local_port_range leaves full NAT 535"));
-    String mixed =
-        """
-        virtual_server 192.0.2.10 80 {
-          lb_kind NAT
-          protocol TCP
-          real_server 10.0.0.1 80 {
-          }
-          real_server 10.0.0.2 80 {
-            lvs_method FNAT
-          }
-        }
-        """;
-    machine.subject = new Subject(FILE, load(mixed), Map.of());
-    assertThat(machine.complaints()).anyMatch(c -> c.contains("leaves full NAT 535"));
-  }
-
-  private static List<String> masquerade(HealthyHost machine) {
-    return machine.complaints().stream().filter(c -> c.contains("masquerade")).toList();
-  }
-
   /** Errors first, then what is merely odd; the rest is for check. */
   @Test
   void theWorstComplaintsAboutTheFileAreTold() {
@@ -347,36 +96,6 @@ class DoctorTest {
     assertThat(told).hasSize(4);
     assertThat(told.getFirst()).contains("keepalived.conf:4:");
     assertThat(told.getLast()).contains("more complaint", "sluice check ");
-  }
-
-  @Test
-  void theLinesThatReplaceTheFirewallsMarks() {
-    String service =
-        "virtual_server fwmark 7 {\n%s  lb_kind DR\n  real_server 10.0.0.1 80 {\n  }\n}\n";
-    var machine = new HealthyHost().file(service.formatted(""));
-    machine.firewall =
-        List.of(
-            "table ip m {",
-            "chain pre {",
-            "ip daddr 192.0.2.7 tcp dport { 80, 443 } meta mark set 0x00000007",
-            "ip daddr 192.0.2.8 meta mark set 0x00000008");
-    assertThat(machine.complaints().stream().filter(c -> c.startsWith("FAIL fwmark 7")))
-        .hasSize(2)
-        .anyMatch(c ->
-            c.endsWith(
-                "-> in virtual_server fwmark 7: match destination 192.0.2.7 protocol tcp port 80"))
-        .anyMatch(c -> c.endsWith(" port 443"));
-    machine.file(service.formatted("  match destination 192.0.2.7\n"));
-    assertThat(machine.complaints()).noneMatch(c -> c.startsWith("FAIL fwmark"));
-    machine.subject = null;
-    machine.byHand =
-        List.of(
-            new ForwardedService(
-                "fwmark 8", 8, false, true, false, false, false, false, List.of()));
-    assertThat(machine.complaints())
-        .singleElement()
-        .asString()
-        .endsWith("virtual_server fwmark 8 { match destination 192.0.2.8 … }");
   }
 
   @Test
@@ -418,22 +137,21 @@ class DoctorTest {
 
   @Test
   void whatStackedDevicesCannotDoIsNamed() {
-    var stack =
-        new LinkStack(
-            List.of(
-                Link.of(2).name("eth0").masterIndex(3).build(),
-                Link.of(3).name("bond0").build(),
-                Link.of(4).name("v20").masterIndex(5).vlan(new Link.Vlan(20, false)).build(),
-                Link.of(5).name("red").vrfTable(10).build()));
+    var machine = new HealthyHost();
+    machine.links =
+        List.of(
+            Link.of(2).name("eth0").masterIndex(3).build(),
+            Link.of(3).name("bond0").build(),
+            Link.of(4).name("v20").masterIndex(5).vlan(new Link.Vlan(20, false)).build(),
+            Link.of(5).name("red").vrfTable(10).build());
     String service =
         "virtual_server %s 80 {\nprotocol TCP\nreal_server 10.0.0.1 80 {\nTCP_CHECK {\n}\n}\n}\n";
-    var machine = new HealthyHost();
     machine.file(
         "lvs_settings {\nnative_xdp eth0\n}\n"
             + service.formatted("192.0.2.1")
             + service.formatted("192.0.2.2"));
-    var vip = new HostFacts.Address("v20", InetAddress.ofLiteral("192.0.2.1"), 32);
-    assertThat(StackCheck.examine(stack, List.of(vip), machine.subject.loaded().configuration()))
+    machine.address("v20", "192.0.2.1", 32);
+    assertThat(StackCheck.examine(machine, machine.subject.loaded().configuration(), List.of()))
         .extracting(Finding::fact)
         .satisfiesExactly(
             fact -> assertThat(fact).startsWith("reorder_hdr is off"),
@@ -546,7 +264,7 @@ class DoctorTest {
   @Test
   void aDirectorThatIsARealServer() {
     var machine = new HealthyHost().file(SERVICE);
-    machine.addresses = List.of(new Address("lo", InetAddress.ofLiteral("192.0.2.10"), 32));
+    machine.address("lo", "192.0.2.10", 32);
     assertThat(machine.complaints())
         .anyMatch(c -> c.endsWith("-> sluice realserver remove 192.0.2.10 --persist"));
   }
@@ -566,18 +284,12 @@ class DoctorTest {
     var machine =
         new HealthyHost().file(instance(51, "192.0.2.10").replace("interface eth0", unicast));
     machine.devices = List.of(new Device("eth0", null, true, 1500, null, false));
-    machine.addresses = List.of(new Address("eth0", InetAddress.ofLiteral("192.0.2.2"), 24));
+    machine.address("eth0", "192.0.2.2", 24);
     assertThat(machine.complaints())
         .anyMatch(
             c -> c.startsWith("FAIL VI: its source address 192.0.2.1 is not on this machine"));
-    machine.addresses = List.of(new Address("eth0", InetAddress.ofLiteral("192.0.2.1"), 24));
+    machine.address("eth0", "192.0.2.1", 24);
     assertThat(machine.complaints()).noneMatch(c -> c.contains("source address"));
-  }
-
-  @ParameterizedTest
-  @CsvSource({"5.15.0, true", "5.14.21-x, false", "6.1.0-13-amd64, true", "7.0, true", "odd, true"})
-  void versions(String release, boolean enough) {
-    assertThat(Doctor.atLeast(release, new int[] {5, 15})).isEqualTo(enough);
   }
 
   @Test
@@ -599,19 +311,9 @@ class DoctorTest {
 
   @Test
   void thisMachineCanBeProbed() {
-    assertThat(Doctor.examine(HostProbe.probe(null))).anyMatch(f -> f.subject().equals("kernel"));
-  }
-
-  /** This machine, but with an eth0 whatever it really has. */
-  private static ConfigEnvironment machineWithEth0() {
-    ConfigEnvironment real = ConfigEnvironment.ofThisMachine();
-    return (ConfigEnvironment)
-        Proxy.newProxyInstance(
-            ConfigEnvironment.class.getClassLoader(),
-            new Class<?>[] {ConfigEnvironment.class},
-            (_, method, arguments) ->
-                method.getName().equals("interfaceExists")
-                    ? (Object) "eth0".equals(arguments[0])
-                    : method.invoke(real, arguments));
+    try (var kernel = new LiveKernel()) {
+      assertThat(Doctor.examine(HostProbe.probe(kernel, null), List.of(), PlaneCheck.XDP))
+          .anyMatch(f -> f.subject().equals("kernel"));
+    }
   }
 }

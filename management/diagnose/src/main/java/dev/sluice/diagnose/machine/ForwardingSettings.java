@@ -1,9 +1,9 @@
 package dev.sluice.diagnose.machine;
 
-import dev.sluice.diagnose.symptom.ForwardingRemedy;
+import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.netlink.Link;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,15 +21,16 @@ import org.jspecify.annotations.Nullable;
 record ForwardingSettings(String global, Map<String, String> closed, boolean everywhere) {
   private static final Optional<String> OFF = Optional.of("0");
 
-  static ForwardingSettings read(Kernel kernel, boolean ipv6, boolean ipvs) {
-    String global = ipv6 ? ForwardingRemedy.IPV6 : "net.ipv4.ip_forward";
+  /** With {@code byKernel}, the kernel forwards the replies, and not the eBPF plane. */
+  static ForwardingSettings read(Kernel kernel, boolean ipv6, boolean byKernel) {
+    String global = ipv6 ? ForwardingRemedy.IPV6 : ForwardingRemedy.IPV4;
     boolean globalOff = kernel.sysctl(global).equals(OFF);
     List<Link> open = new ArrayList<>();
     List<Link> others = new ArrayList<>();
     for (Link link : kernel.links()) {
       if (!link.loopback()) {
         boolean forwards =
-            (ipv6 && ipvs)
+            (ipv6 && byKernel)
                 ? !globalOff || isOn(kernel, setting(true, link, "force_forwarding"))
                 : kernel
                     .sysctl(setting(ipv6, link, "forwarding"))
@@ -38,7 +39,7 @@ record ForwardingSettings(String global, Map<String, String> closed, boolean eve
         (forwards ? open : others).add(link);
       }
     }
-    Map<String, String> closed = new HashMap<>();
+    Map<String, String> closed = new LinkedHashMap<>();
     for (Link link : others) {
       if (open.stream()
           .noneMatch(other -> sharesPackets(link, other) || sharesPackets(other, link))) {
@@ -61,12 +62,7 @@ record ForwardingSettings(String global, Map<String, String> closed, boolean eve
   }
 
   private static String setting(boolean ipv6, Link link, String name) {
-    return "net."
-        + (ipv6 ? "ipv6" : "ipv4")
-        + ".conf."
-        + link.name().replace('.', '/')
-        + "."
-        + name;
+    return Sysctl.dotted(ipv6 ? "ipv6" : "ipv4", link.name(), name);
   }
 
   boolean dropsAny() {

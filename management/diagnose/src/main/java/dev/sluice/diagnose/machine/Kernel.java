@@ -2,124 +2,70 @@ package dev.sluice.diagnose.machine;
 
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.Sysctl;
+import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
-import dev.sluice.linux.netlink.Neighbour;
 import dev.sluice.linux.netlink.Route;
-import dev.sluice.linux.netlink.RouteNetlink;
-import dev.sluice.linux.netlink.RuleRequest;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
-/** The questions of one check to the kernel. Each may throw a {@link SyscallException}. */
-interface Kernel extends AutoCloseable {
+/**
+ * A machine's network settings, as the daemon and {@code doctor} read them. Each query may throw a
+ * {@link SyscallException}. The defaults are those of a machine with one routing table.
+ */
+public interface Kernel {
+  /** All interfaces. */
   List<Link> links();
 
+  /** The addresses of all interfaces. */
+  List<InterfaceAddress> addresses();
+
+  /** The value of a setting; empty: this kernel has none of that name. */
   Optional<String> sysctl(String name);
 
+  /** The route of the default VRF. */
   Optional<Route> routeTo(InetAddress address);
+
+  /** The same, unless only another VRF reaches the address without a router. Never throws. */
+  default Optional<Route> routeInAnyVrf(InetAddress address) {
+    return routeTo(address);
+  }
 
   /** Whether the table of a VRF has a route to this address. */
   default boolean routesInVrf(InetAddress address) {
     return false;
   }
 
+  /** The interfaces of all next hops of a multipath route. */
+  default Set<Integer> devicesTo(InetAddress address) {
+    return Set.of();
+  }
+
   /** Whether a rule may send replies by another route than {@link #routeTo} shows. */
-  boolean hasPolicyRouting();
+  default boolean hasPolicyRouting() {
+    return false;
+  }
 
   /** Whether a neighbor has been asked for its MAC address, and has not answered so far. */
-  boolean isUnresolved(int ifindex, InetAddress neighbour);
+  default boolean isUnresolved(int ifindex, InetAddress neighbour) {
+    return false;
+  }
 
-  @Override
-  void close();
+  /** Drops cached answers. */
+  default void refresh() {}
 
-  /**
-   * The kernel of the calling thread's network namespace, for one check after the other. Its socket
-   * stays open: closing one interrupts every thread of the JVM.
-   */
-  final class Live implements Kernel {
-    /** The tables default, main and local are 253 to 255. */
-    private static final Set<Integer> STANDARD_TABLES = Set.of(253, 254, 255);
+  /** The name of an interface; "?" if it has gone. */
+  default String nameOf(int ifindex) {
+    return links().stream().filter(l -> l.index() == ifindex).map(Link::name).findAny().orElse("?");
+  }
 
-    private @Nullable RouteNetlink socket;
-    private @Nullable List<Link> links;
+  /** An interface's rp_filter or arp_ignore: the greater of its own value and that of "all". */
+  default int effective(String setting, String device) {
+    return Math.max(ipv4Setting("all", setting), ipv4Setting(device, setting));
+  }
 
-    /** The same one for each check. */
-    static Supplier<Kernel> reused() {
-      var one = new Live();
-      return () -> one;
-    }
-
-    @Override
-    public List<Link> links() {
-      if (links == null) {
-        links = netlink().links();
-      }
-      return links;
-    }
-
-    @Override
-    public Optional<String> sysctl(String name) {
-      return Sysctl.read(name);
-    }
-
-    @Override
-    public Optional<Route> routeTo(InetAddress address) {
-      return netlink().routeTo(address);
-    }
-
-    @Override
-    public boolean routesInVrf(InetAddress address) {
-      return links().stream().anyMatch(link -> link.vrfTable() != 0 && routesIn(link, address));
-    }
-
-    private boolean routesIn(Link vrf, InetAddress address) {
-      try {
-        // A lookup that fails in the VRF's table goes on in the main one.
-        int out = netlink().routeTo(address, vrf.index()).map(Route::outInterface).orElse(0);
-        return links().stream().anyMatch(l -> l.index() == out && l.masterIndex() == vrf.index());
-      } catch (SyscallException _) {
-        return false; // a blackhole or prohibit route
-      }
-    }
-
-    @Override
-    public boolean hasPolicyRouting() {
-      return netlink().rules().stream()
-          .anyMatch(rule ->
-              rule.action() instanceof RuleRequest.Action.Table(int table)
-                  && !STANDARD_TABLES.contains(table));
-    }
-
-    @Override
-    public boolean isUnresolved(int ifindex, InetAddress neighbour) {
-      int state = state(ifindex, neighbour);
-      // A backup sends nothing that would resolve it. A probe would make a static entry dynamic.
-      if (state == 0 || state == Neighbour.STALE || state == Neighbour.FAILED) {
-        netlink().probeNeighbour(ifindex, neighbour);
-        state = state(ifindex, neighbour);
-      }
-      return state == Neighbour.INCOMPLETE || state == Neighbour.FAILED;
-    }
-
-    /** Most checks ask nothing. */
-    private RouteNetlink netlink() {
-      if (socket == null) {
-        socket = RouteNetlink.open();
-      }
-      return socket;
-    }
-
-    private int state(int ifindex, InetAddress neighbour) {
-      return netlink().neighbour(ifindex, neighbour).map(Neighbour::state).orElse(0);
-    }
-
-    @Override
-    public void close() {
-      links = null;
-    }
+  private int ipv4Setting(String device, String setting) {
+    return sysctl(Sysctl.dotted("ipv4", device, setting)).map(Integer::parseInt).orElse(0);
   }
 }

@@ -98,6 +98,9 @@ final class MasterRoutes {
   }
 
   NextHop lookUp(InetAddress address, Kernel kernel) {
+    if (address.isAnyLocalAddress()) {
+      return new NextHop.Unknown(); // it stands for servers that are not known yet
+    }
     NextHop present = addresses.contains(address) ? new NextHop.Local() : present(address, kernel);
     if (present instanceof NextHop.Local) {
       return present;

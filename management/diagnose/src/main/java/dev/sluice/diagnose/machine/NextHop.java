@@ -3,7 +3,7 @@ package dev.sluice.diagnose.machine;
 import java.net.InetAddress;
 
 /** Where this machine sends the packets for an address. */
-sealed interface NextHop {
+public sealed interface NextHop {
   /** Straight to the address, which is resolved by ARP or neighbor discovery. */
   record OnLink(String device) implements NextHop {}
 

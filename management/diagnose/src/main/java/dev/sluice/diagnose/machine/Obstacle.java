@@ -3,7 +3,6 @@ package dev.sluice.diagnose.machine;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
-import dev.sluice.diagnose.symptom.ForwardingRemedy;
 import dev.sluice.director.port.MachineFault;
 import dev.sluice.director.port.MachineFault.Kind;
 import dev.sluice.linux.Addresses;
@@ -12,7 +11,7 @@ import dev.sluice.lvs.Permanent;
 import java.net.InetAddress;
 
 /** A fault of this machine that fails clients, however healthy the servers are. */
-sealed interface Obstacle {
+public sealed interface Obstacle {
   /** Replies of NAT and full NAT are dropped. */
   record ForwardingOff(String setting) implements Obstacle {}
 

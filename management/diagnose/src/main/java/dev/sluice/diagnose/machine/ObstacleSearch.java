@@ -1,7 +1,6 @@
 package dev.sluice.diagnose.machine;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.MachineFault;
@@ -20,14 +19,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.BinaryOperator;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the services with the kernel. An obstacle moves addresses, so whatever is in doubt is
- * none. The services are only searched again when they or the kernel's answers have changed.
+ * Applies {@link MachineRules} to the plane's table, and adds what only a daemon can observe: dead
+ * gateways, and clients without a route. The services are only searched again when they or the
+ * kernel's answers have changed.
  */
 final class ObstacleSearch {
   /** Unassigned addresses, whose route is the default route. Nothing is sent to them. */
@@ -42,16 +41,24 @@ final class ObstacleSearch {
       BinaryOperator.minBy(Comparator.comparing(MachineFault::kind));
 
   private final DirectorView view;
+  private final Kernel kernel;
   private final DeadHops dead = new DeadHops();
   private final StrandedClients stranded;
   private Configuration configuration = Configuration.empty();
   private MasterRoutes routes = new MasterRoutes(configuration);
   private boolean started;
-  private Pass last = new Pass(ServiceTable.empty(), false);
+  private Pass last;
 
-  ObstacleSearch(DirectorView view, Executor sampler) {
+  ObstacleSearch(DirectorView view, Kernel kernel, Executor sampler) {
     this.stranded = new StrandedClients(sampler);
     this.view = view;
+    this.kernel = kernel;
+    this.last = new Pass(ServiceTable.empty(), false);
+  }
+
+  /** The rules, with the settings that the last search has read. */
+  MachineRules rules() {
+    return last.rules;
   }
 
   /** The services of each obstacle. It is the same object until they are searched again. */
@@ -75,15 +82,12 @@ final class ObstacleSearch {
   }
 
   @SuppressWarnings("ReferenceEquality") // what is unchanged is the same object
-  void tick(Plane plane, Kernel kernel, long now) {
+  void tick(Plane plane, long now) {
     boolean changed = routes.haveChanged(last.evidence.values().stream(), kernel);
     if (changed) {
       routes.forgetAbove(0);
     }
-    changed |=
-        last.forwarding.entrySet().stream()
-            .anyMatch(
-                e -> !e.getValue().equals(ForwardingSettings.read(kernel, e.getKey(), last.ipvs)));
+    changed |= last.rules.settingsHaveChanged();
     changed |= !last.doubts.isEmpty() && last.policyRouting != kernel.hasPolicyRouting();
     changed |= dead.update(last.hops, kernel, now);
     Set<NextHop> defaults =
@@ -96,17 +100,17 @@ final class ObstacleSearch {
             kernel,
             now);
     if (changed || view.inForce() != last.table || view.configuration() != configuration) {
-      search(plane, kernel, now);
+      search(plane, now);
     }
   }
 
   @SuppressWarnings("ReferenceEquality") // what is unchanged is the same object
-  void search(Plane plane, Kernel kernel, long now) {
+  void search(Plane plane, long now) {
     if (view.configuration() != configuration) {
       configuration = view.configuration();
       routes = new MasterRoutes(configuration);
     }
-    Supplier<Pass> run = () -> new Pass(view.inForce(), plane.behindFirewall()).run(kernel);
+    Supplier<Pass> run = () -> new Pass(view.inForce(), plane.behindFirewall()).run();
     Pass next = run.get();
     if (!started && !next.table.services().isEmpty()) {
       started = true;
@@ -127,6 +131,7 @@ final class ObstacleSearch {
   private final class Pass {
     final ServiceTable table;
     final boolean ipvs;
+    final MachineRules rules;
     final Map<Obstacle, List<VirtualServer.Key>> found = new LinkedHashMap<>();
     final Map<VirtualServer.Key, MachineFault> faults = new HashMap<>();
     final List<VirtualServer.Key> unmarked = new ArrayList<>();
@@ -137,10 +142,9 @@ final class ObstacleSearch {
     /** For each obstacle, an address whose route shows it. */
     final Map<Obstacle, InetAddress> evidence = new HashMap<>();
 
-    /** The keys of these two say whether it is IPv6. */
-    final Map<Boolean, ForwardingSettings> forwarding = new HashMap<>();
-
+    /** The key says whether it is IPv6. */
     final Map<Boolean, NextHop> defaults = new HashMap<>();
+
     final Set<NextHop> hops = new HashSet<>();
     long serverCount;
     boolean policyRouting;
@@ -154,25 +158,27 @@ final class ObstacleSearch {
     Pass(ServiceTable table, boolean ipvs) {
       this.table = table;
       this.ipvs = ipvs;
+      this.rules = new MachineRules(routes, kernel, ipvs);
     }
 
-    Pass run(Kernel kernel) {
+    Pass run() {
       for (ServiceTable.Service service : table.services()) {
         VirtualServer.Key key = service.key();
-        if (!ipvs && !Obstacles.reached(key, table.rules())) {
+        if (!ipvs && !MachineRules.reached(key, table.rules())) {
           unmarked.add(key);
           continue;
         }
         List<Real> servers = servers(service);
         serverCount += servers.size();
         if (servers.stream().anyMatch(server -> server.method().translates())) {
-          checkForwarding(key, servers, kernel);
-          checkLocalAddresses(key, servers, kernel);
-          checkDefaultRoute(key, kernel);
+          rules
+              .check(key, servers)
+              .forEach(v -> add(key, v.obstacle(), v.evidence(), v.allServers()));
+          checkDefaultRoute(key);
         }
         // A pod's gateway is its node, whose failure says nothing about this machine.
         if (!view.isFromCluster(key)) {
-          checkGateways(key, servers, kernel);
+          checkGateways(key, servers);
         }
       }
       policyRouting = !doubts.isEmpty() && kernel.hasPolicyRouting();
@@ -205,56 +211,7 @@ final class ObstacleSearch {
       return own == null ? pools.get(service) : own;
     }
 
-    /** A reply is routed after its translation, so the service's IP version applies. */
-    private void checkForwarding(VirtualServer.Key service, List<Real> servers, Kernel kernel) {
-      ForwardingSettings settings =
-          forwarding.computeIfAbsent(
-              service.ipv6(), ipv6 -> ForwardingSettings.read(kernel, ipv6, ipvs));
-      if (!settings.dropsAny()) {
-        return;
-      }
-      Function<Real, @Nullable String> dropping =
-          server ->
-              server.method().translates()
-                  ? settings.dropping(routes.cached(server.key().address(), kernel))
-                  : null;
-      for (Real server : servers) {
-        String setting = dropping.apply(server);
-        if (setting != null) {
-          boolean all = servers.stream().allMatch(one -> dropping.apply(one) != null);
-          add(service, new Obstacle.ForwardingOff(setting), server.key().address(), all);
-          return;
-        }
-      }
-    }
-
-    /**
-     * The plane uses the local addresses that are present, so one is enough. One outside our
-     * subnets works without an interface if a router sends it here.
-     */
-    private void checkLocalAddresses(VirtualServer.Key service, List<Real> servers, Kernel kernel) {
-      for (Real server : servers) {
-        Obstacle.LocalAddressMissing missing = missingAddress(server, kernel);
-        if (missing != null) {
-          boolean all = servers.stream().allMatch(one -> missingAddress(one, kernel) != null);
-          add(service, missing, missing.address(), all);
-          return;
-        }
-      }
-    }
-
-    private Obstacle.@Nullable LocalAddressMissing missingAddress(Real server, Kernel kernel) {
-      List<InetAddress> named = server.fullNat().localAddresses();
-      return server.method() == ForwardingMethod.FULLNAT
-              && !named.isEmpty()
-              && routes.cached(named.getFirst(), kernel) instanceof NextHop.OnLink(String device)
-              && named.stream().allMatch(a -> routes.cached(a, kernel) instanceof NextHop.OnLink)
-              && !(routes.cached(server.key().address(), kernel) instanceof NextHop.Local)
-          ? new Obstacle.LocalAddressMissing(named.getFirst(), device)
-          : null;
-    }
-
-    private void checkDefaultRoute(VirtualServer.Key service, Kernel kernel) {
+    private void checkDefaultRoute(VirtualServer.Key service) {
       InetAddress any = service.ipv6() ? ANY_IPV6 : ANY_IPV4;
       NextHop hop = defaults.computeIfAbsent(service.ipv6(), _ -> routes.cached(any, kernel));
       hops.add(hop);
@@ -274,7 +231,7 @@ final class ObstacleSearch {
     }
 
     /** While one server can be reached, the others are a matter for their health checks. */
-    private void checkGateways(VirtualServer.Key service, List<Real> servers, Kernel kernel) {
+    private void checkGateways(VirtualServer.Key service, List<Real> servers) {
       NextHop.Gateway blamed = null;
       for (Real server : servers) {
         if (!(routes.cached(server.key().address(), kernel) instanceof NextHop.Gateway gateway)) {

@@ -12,7 +12,8 @@ import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneException;
-import dev.sluice.lvs.ServiceTable.MarkRule;
+import dev.sluice.lvs.symptom.Symptom;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,8 +22,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds settings of this machine that keep a service's clients from being served, however healthy
@@ -38,7 +39,7 @@ public final class Obstacles {
   private final Predicate<VirtualServer.Key> getsClients;
   private final Consumer<Input> director;
   private final Consumer<JournalEvent> journal;
-  private final Supplier<Kernel> kernels;
+  private final Kernel kernel;
   private final ObstacleSearch search;
   private Map<VirtualServer.Key, MachineFault> published = Map.of();
 
@@ -55,7 +56,7 @@ public final class Obstacles {
         getsClients,
         director,
         journal,
-        Kernel.Live.reused(),
+        new LiveKernel(), // stays open: closing a socket interrupts every thread of the JVM
         Executors.newCachedThreadPool(
             Thread.ofPlatform().name("sluice-sample").daemon().factory()));
   }
@@ -65,40 +66,32 @@ public final class Obstacles {
       Predicate<VirtualServer.Key> getsClients,
       Consumer<Input> director,
       Consumer<JournalEvent> journal,
-      Supplier<Kernel> kernels) {
-    this(view, getsClients, director, journal, kernels, Runnable::run);
-  }
-
-  private Obstacles(
-      DirectorView view,
-      Predicate<VirtualServer.Key> getsClients,
-      Consumer<Input> director,
-      Consumer<JournalEvent> journal,
-      Supplier<Kernel> kernels,
+      Kernel kernel,
       Executor sampler) {
     this.view = view;
     this.getsClients = getsClients;
     this.director = director;
     this.journal = journal;
-    this.kernels = kernels;
-    this.search = new ObstacleSearch(view, sampler);
+    this.kernel = kernel;
+    this.search = new ObstacleSearch(view, kernel, sampler);
   }
 
   /** Checks the table that the plane has just been given. */
   public void onTable(Plane plane, long nowNanos) {
     if (search.hasNewServices()) {
-      check(kernel -> search.search(plane, kernel, nowNanos));
+      check(() -> search.search(plane, nowNanos));
     }
   }
 
   /** Checks whether the machine has changed; once a second. */
   public void tick(Plane plane, long nowNanos) {
-    check(kernel -> search.tick(plane, kernel, nowNanos));
+    check(() -> search.tick(plane, nowNanos));
   }
 
-  private void check(Consumer<Kernel> step) {
-    try (Kernel kernel = kernels.get()) {
-      step.accept(kernel);
+  private void check(Runnable step) {
+    try {
+      kernel.refresh();
+      step.run();
     } catch (SyscallException | PlaneException e) {
       LOG.log(System.Logger.Level.DEBUG, "cannot check the network settings: {0}", e.getMessage());
     }
@@ -137,11 +130,14 @@ public final class Obstacles {
     return known;
   }
 
-  /** Whether any packet reaches this service. */
-  public static boolean reached(VirtualServer.Key service, List<MarkRule> rules) {
-    return service.mark() == 0
-        || rules.stream()
-            .anyMatch(r -> r.mark() == service.mark() && (r.ipVersion() == 6) == service.ipv6());
+  /** The sysctl that drops the replies of a symptom's servers; null: none is known to. */
+  public @Nullable String settingThatDrops(Symptom.Scope scope) {
+    InetAddress server = scope.servers().getFirst().address();
+    try {
+      return search.rules().settingThatDrops(scope.service(), scope.method(), server);
+    } catch (SyscallException _) {
+      return null; // the interface has just gone
+    }
   }
 
   /** Why a service by firewall mark gets no packet, and the remedy. */

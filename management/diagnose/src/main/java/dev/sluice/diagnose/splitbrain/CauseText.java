@@ -5,6 +5,7 @@ import dev.sluice.diagnose.firewall.DroppingChain;
 import dev.sluice.director.event.Explanation;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Errno;
+import dev.sluice.linux.Sysctl;
 import dev.sluice.lvs.Permanent;
 import dev.sluice.lvs.symptom.Symptom;
 import dev.sluice.vrrp.VrrpSnapshot;
@@ -118,7 +119,7 @@ final class CauseText {
             // A sender of multicast is on the link; another one may be behind a router.
             c.advert().destination() == null
                 ? Permanent.network("ip route add " + Addresses.text(sender) + " dev " + device)
-                : Permanent.sysctl("net.ipv4.conf." + device.replace('.', '/') + ".rp_filter=2"))
+                : Permanent.sysctl(Sysctl.dotted("ipv4", device, "rp_filter") + "=2"))
         : too(
             sender,
             arrive + "this machine drops them then: a firewall, as it seems",

@@ -1,12 +1,12 @@
 package dev.sluice.diagnose.splitbrain;
 
 import dev.sluice.diagnose.firewall.DroppingChain;
+import dev.sluice.diagnose.machine.LiveKernel;
 import dev.sluice.diagnose.symptom.DroppedAdvert;
 import dev.sluice.diagnose.watch.ServiceWatch;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
-import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.LinkStack;
 import dev.sluice.linux.netlink.Route;
@@ -332,13 +332,10 @@ public final class RivalWatch {
 
   /** Whether rp_filter drops it: the route to its sender uses another device. */
   private static boolean strict(ReceivedAdvert advert) {
-    int filter = 0;
-    for (String scope : List.of("all", advert.device())) {
-      String value = Sysctl.read(Sysctl.of("ipv4", scope, "rp_filter")).orElse("0");
-      filter = Math.max(filter, value.equals("1") ? 1 : value.equals("2") ? 2 : 0);
-    }
-    if (filter != 1) {
-      return false;
+    try (var kernel = new LiveKernel()) {
+      if (kernel.effective("rp_filter", advert.device()) != 1) {
+        return false;
+      }
     }
     try (var netlink = RouteNetlink.open()) {
       var stack = new LinkStack(netlink.links());

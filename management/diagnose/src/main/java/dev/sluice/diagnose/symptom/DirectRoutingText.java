@@ -8,6 +8,7 @@ import static dev.sluice.diagnose.symptom.SymptomText.whose;
 
 import dev.sluice.api.status.SymptomKind;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.diagnose.machine.ForwardingRemedy;
 import dev.sluice.director.event.Explanation;
 import dev.sluice.lvs.Permanent;
 

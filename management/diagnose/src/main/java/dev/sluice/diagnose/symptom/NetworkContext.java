@@ -1,7 +1,6 @@
 package dev.sluice.diagnose.symptom;
 
 import dev.sluice.linux.SyscallException;
-import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Route;
 import dev.sluice.linux.netlink.RouteNetlink;
@@ -9,11 +8,9 @@ import dev.sluice.linux.netlink.VrfRoutes;
 import dev.sluice.linux.netlink.XfrmPolicies;
 import dev.sluice.linux.netlink.XfrmPolicy;
 import java.math.BigInteger;
-import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -70,9 +67,9 @@ public record NetworkContext(
         director, router, client, neighbours, closed, here, encrypted, exit, reply, now);
   }
 
-  /** Reads the context from the kernel. */
-  public static NetworkContext of(InetAddress server, @Nullable InetAddress client) {
-    String closed = closed(server);
+  /** Reads the routes from the kernel. */
+  public static NetworkContext of(
+      InetAddress server, @Nullable InetAddress client, @Nullable String closed) {
     try (var netlink = RouteNetlink.open()) {
       var routes = new VrfRoutes(netlink);
       Route there = routes.to(server).orElse(null);
@@ -158,11 +155,5 @@ public record NetworkContext(
           .findFirst()
           .orElse(null);
     }
-  }
-
-  private static @Nullable String closed(InetAddress server) {
-    String setting =
-        server instanceof Inet6Address ? "net.ipv6.conf.all.forwarding" : "net.ipv4.ip_forward";
-    return Sysctl.read(setting).equals(Optional.of("0")) ? setting : null;
   }
 }

@@ -2,6 +2,7 @@ package dev.sluice.diagnose.symptom;
 
 import dev.sluice.api.status.SymptomKind;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.diagnose.machine.ForwardingRemedy;
 import dev.sluice.director.event.Explanation;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;

@@ -27,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -94,6 +95,7 @@ final class ClientSymptoms {
   }
 
   private final OwnDrops drops;
+  private final Function<Symptom.Scope, @Nullable String> settingThatDrops;
   private final Supplier<NameLookup> names;
 
   /** When each of these services came into the table. */
@@ -104,8 +106,10 @@ final class ClientSymptoms {
       Predicate<Symptom.Scope> down,
       Predicate<VirtualServer.Key> fromCluster,
       OwnDrops drops,
+      Function<Symptom.Scope, @Nullable String> settingThatDrops,
       Supplier<NameLookup> names) {
     this.drops = drops;
+    this.settingThatDrops = settingThatDrops;
     this.names = names;
     this.down = down;
     this.fromCluster = fromCluster;
@@ -399,7 +403,8 @@ final class ClientSymptoms {
       return NetworkContext.UNKNOWN;
     }
     InetAddress client = plane == null ? null : plane.waitingClient(scope.service());
-    return NetworkContext.of(scope.servers().getFirst().address(), client);
+    return NetworkContext.of(
+        scope.servers().getFirst().address(), client, settingThatDrops.apply(scope));
   }
 
   /** The present symptoms. */

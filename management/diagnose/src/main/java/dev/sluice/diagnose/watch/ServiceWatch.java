@@ -64,17 +64,18 @@ public final class ServiceWatch {
     this.view = view;
     this.director = director;
     this.drops = new DropWatch(view);
+    this.obstacles =
+        new Obstacles(
+            view, service -> ClientProblems.getsClients(view, service), director, journal);
     this.signs =
         new ClientSymptoms(
             new ServerInquiries(core, asked -> ServerProbe.at(asked, vips)),
             scope -> view.failedOpen(scope.service()).containsAll(scope.servers()),
             view::isFromCluster,
             drops::explaining,
+            obstacles::settingThatDrops,
             view::names);
     this.clients = new ClientProblems(view, journal);
-    this.obstacles =
-        new Obstacles(
-            view, service -> ClientProblems.getsClients(view, service), director, journal);
     this.links = new LinkWatch(core, this::around, freed);
     this.table = new TableWatch(journal);
     this.localPorts = new LocalPortWatch(journal);

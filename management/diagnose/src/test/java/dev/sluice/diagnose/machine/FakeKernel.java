@@ -1,6 +1,7 @@
 package dev.sluice.diagnose.machine;
 
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.Route;
 import java.net.InetAddress;
@@ -78,5 +79,7 @@ final class FakeKernel implements Kernel {
   }
 
   @Override
-  public void close() {}
+  public List<InterfaceAddress> addresses() {
+    return List.of();
+  }
 }

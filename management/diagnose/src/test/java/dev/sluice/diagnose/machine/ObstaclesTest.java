@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Severity;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.HostAddresses;
@@ -22,6 +23,7 @@ import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.Ports;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.symptom.Symptom;
 import dev.sluice.vrrp.VrrpState;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -51,7 +53,8 @@ class ObstaclesTest {
           service -> director.view().serving(service).isHere(),
           this::report,
           journal::add,
-          () -> kernel);
+          kernel,
+          Runnable::run);
   private final Plane plane =
       (Plane)
           Proxy.newProxyInstance(
@@ -179,6 +182,19 @@ class ObstaclesTest {
     ipvs = true;
     load(service("NAT", "2001:db8:1::2").replace("192.0.2.10", "2001:db8::10"));
     assertThat(obstacles.problems()).extracting(Problem::code).containsExactly("forwarding_off");
+  }
+
+  @Test
+  void aSymptomIsBlamedOnForwardingByTheSameRule() {
+    var nat =
+        new Symptom.Scope(WEB, ForwardingMethod.NAT, List.of(new RealKey(ip(SERVER), 80)), true);
+    kernel.off.add("net.ipv4.ip_forward");
+    load(service("NAT", SERVER));
+    assertThat(obstacles.settingThatDrops(nat)).isNull();
+    kernel.off.clear();
+    kernel.off.add("net.ipv4.conf.eth1.forwarding");
+    pass(1);
+    assertThat(obstacles.settingThatDrops(nat)).isEqualTo("net.ipv4.conf.eth1.forwarding");
   }
 
   @Test
@@ -360,7 +376,7 @@ class ObstaclesTest {
   @Test
   void aMarkNeedsARuleExceptWithIpvs() {
     var mark = VirtualServer.Key.ofMark(7, 4);
-    assertThat(Obstacles.reached(mark, List.of(rule(8, 4), rule(7, 6)))).isFalse();
+    assertThat(MachineRules.reached(mark, List.of(rule(8, 4), rule(7, 6)))).isFalse();
     String marked = service("DR", SERVER).replace("192.0.2.10 80", "fwmark 7");
     load(marked);
     var life = raised(ProblemCode.SERVICE_UNREACHABLE, obstacles::problems);

@@ -53,6 +53,7 @@ class ClientProblemsTest {
           _ -> false,
           _ -> false,
           (_, _) -> this.dropped,
+          _ -> null,
           director.view()::names);
 
   private final ClientProblems watch = new ClientProblems(director.view(), journal::add);

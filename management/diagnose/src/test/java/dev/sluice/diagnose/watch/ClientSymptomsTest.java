@@ -52,6 +52,7 @@ class ClientSymptomsTest {
           _ -> false,
           _ -> fromCluster,
           (_, _) -> null,
+          _ -> null,
           () -> NameLookup.of(Configuration.empty()));
   private Handshakes totals = totals(3, 3);
   private boolean returnsIcmp = true;

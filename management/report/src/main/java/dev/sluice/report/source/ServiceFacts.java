@@ -2,6 +2,7 @@ package dev.sluice.report.source;
 
 import dev.sluice.check.CheckSnapshot;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.diagnose.machine.MachineRules;
 import dev.sluice.diagnose.machine.Obstacles;
 import dev.sluice.diagnose.watch.ServiceWatch;
 import dev.sluice.director.DirectorView;
@@ -52,7 +53,7 @@ public record ServiceFacts(
 
   /** Whether any packet reaches this service: one by firewall mark needs a rule that sets it. */
   public boolean reached(VirtualServer.Key service) {
-    return behindFirewall() || Obstacles.reached(service, view.markRules());
+    return behindFirewall() || MachineRules.reached(service, view.markRules());
   }
 
   /** Why no packet reaches this service, and the remedy; null: {@link #reached}. */

@@ -1,6 +1,7 @@
-package dev.sluice.diagnose.symptom;
+package dev.sluice.diagnose.machine;
 
 import dev.sluice.linux.Ipv6DefaultRoutes;
+import dev.sluice.linux.Sysctl;
 import dev.sluice.lvs.Permanent;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -11,6 +12,9 @@ import java.util.stream.Collectors;
  * function rt6_purge_dflt_routers): on those devices {@code accept_ra} has to be set to 2 first.
  */
 public final class ForwardingRemedy {
+  /** The setting that forwards IPv4. */
+  public static final String IPV4 = "net.ipv4.ip_forward";
+
   /** The setting that forwards IPv6. */
   public static final String IPV6 = "net.ipv6.conf.all.forwarding";
 
@@ -19,7 +23,7 @@ public final class ForwardingRemedy {
   /**
    * The command for this machine in its present state.
    *
-   * @param setting net.ipv4.ip_forward or {@link #IPV6}
+   * @param setting {@link #IPV4}, {@link #IPV6} or an interface's
    */
   public static String of(String setting) {
     return of(setting, setting.equals(IPV6) ? Ipv6DefaultRoutes.read().learned() : List.of());
@@ -42,9 +46,8 @@ public final class ForwardingRemedy {
    * forwards.
    */
   public static String heeding(List<String> devices) {
-    // sysctl(8) writes a dot in a device's name as a slash.
     return devices.stream()
-        .map(device -> "net.ipv6.conf." + device.replace('.', '/') + ".accept_ra=2")
+        .map(device -> Sysctl.dotted("ipv6", device, "accept_ra") + "=2")
         .collect(Collectors.joining(" "));
   }
 }
