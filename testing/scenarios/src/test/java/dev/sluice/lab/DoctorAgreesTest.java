@@ -1,13 +1,13 @@
 package dev.sluice.lab;
 
-import dev.sluice.linux.NetworkNamespace;
-import java.io.IOException;
-import java.net.Socket;
-import java.net.InetSocketAddress;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.linux.NetworkNamespace;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -52,20 +52,26 @@ class DoctorAgreesTest {
 
     void assertFails(String vip, String cause) {
       awaitObstacles(List.of(cause));
-      assertThat(doctorsComplaints()).singleElement().asString().startsWith("fail ").contains(cause);
-      assertThat(connects(vip)).as("a connection in spite of " + cause).isFalse();
+      assertThat(doctorsComplaints())
+          .singleElement()
+          .asString()
+          .startsWith("fail ")
+          .contains(cause);
+      client.lab().await("a connection that fails by " + cause, () -> !connects(vip));
     }
 
     private boolean connects(String vip) {
       try {
-        return NetworkNamespace.in(client.namespaceFile(), () -> {
-          try (var socket = new Socket()) {
-            socket.connect(new InetSocketAddress(vip, NamedServer.PORT), CONNECT_MILLIS);
-            return true;
-          } catch (IOException _) {
-            return false;
-          }
-        });
+        return NetworkNamespace.in(
+            client.namespaceFile(),
+            () -> {
+              try (var socket = new Socket()) {
+                socket.connect(new InetSocketAddress(vip, NamedServer.PORT), CONNECT_MILLIS);
+                return true;
+              } catch (IOException _) {
+                return false;
+              }
+            });
       } catch (Exception e) {
         throw new LabException(client + " cannot try to connect: " + e);
       }
@@ -76,12 +82,18 @@ class DoctorAgreesTest {
       Await.until(
           "the obstacles " + subjects,
           Lab.PATIENCE,
-          () -> problems.all().stream().filter(Machine::isObstacle).map(p -> p.subject().id()).toList().equals(subjects),
+          () ->
+              problems.all().stream()
+                  .filter(Machine::isObstacle)
+                  .map(p -> p.subject().id())
+                  .toList()
+                  .equals(subjects),
           () -> problems.all().toString());
     }
 
     private static boolean isObstacle(Problem problem) {
-      return problem.is(ProblemCode.FORWARDING_OFF) || problem.is(ProblemCode.LOCAL_ADDRESS_MISSING);
+      return problem.is(ProblemCode.FORWARDING_OFF)
+          || problem.is(ProblemCode.LOCAL_ADDRESS_MISSING);
     }
 
     /** Those that it finds by itself: what it repeats from the daemon has other subjects. */
@@ -117,7 +129,8 @@ class DoctorAgreesTest {
     web.ip("route", "add", "default", "via", "2001:db8:2::1");
     var _ = NamedServer.start(web);
     Director director =
-        Director.of(host, Requirements.sluice(), ConfigBlocks.service(VIP, "NAT", "", SERVER)).start();
+        Director.of(host, Requirements.sluice(), ConfigBlocks.service(VIP, "NAT", "", SERVER))
+            .start();
     director.awaitReal(SERVER, "unchecked");
     var machine = new Machine(director, client);
 

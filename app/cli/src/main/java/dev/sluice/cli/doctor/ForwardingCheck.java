@@ -13,12 +13,9 @@ import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.lvs.Permanent;
-import dev.sluice.lvs.ServiceTable.Real;
 import java.net.InetAddress;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -45,7 +42,11 @@ final class ForwardingCheck {
 
   static List<Finding> examine(HostFacts facts, List<ForwardedService> services, boolean ipvs) {
     var check = new ForwardingCheck(facts, services);
-    check.applyRules(ipvs);
+    Configuration configuration =
+        Objects.requireNonNullElseGet(facts.configuration(), Configuration::empty);
+    var rules = new MachineRules(configuration, facts.kernel(), ipvs);
+    check.apply(rules, false);
+    check.apply(rules, true);
     if (!ipvs) {
       check.masquerading();
       services.stream().filter(s -> !s.reached()).forEach(check::mark);
@@ -53,37 +54,23 @@ final class ForwardingCheck {
     return check.findings;
   }
 
-  private void applyRules(boolean ipvs) {
-    Configuration configuration =
-        Objects.requireNonNullElseGet(facts.configuration(), Configuration::empty);
-    var rules = new MachineRules(configuration, facts.kernel(), ipvs);
+  /** Applies the rules to the services of one IP version. */
+  private void apply(MachineRules rules, boolean ipv6) {
+    List<ForwardedService> translated =
+        services.stream().filter(s -> s.translates() && s.key().ipv6() == ipv6).toList();
     Map<Obstacle, List<ForwardedService>> obstacles = new LinkedHashMap<>();
-    Set<Finding> doubts = new LinkedHashSet<>();
-    Set<String> faulty = new HashSet<>();
-    for (ForwardedService service : services) {
+    Map<String, String> doubtful = new LinkedHashMap<>();
+    for (ForwardedService service : translated) {
       for (MachineRules.Violation violation : rules.check(service.key(), service.servers())) {
         obstacles.computeIfAbsent(violation.obstacle(), _ -> new ArrayList<>()).add(service);
-        if (violation.obstacle() instanceof Obstacle.ForwardingOff) {
-          faulty.add(globalSetting(service));
-        }
       }
-      for (Real server : service.servers()) {
-        rules
-            .settingsThatMayDrop(service.key(), server)
-            .forEach((device, setting) -> doubts.add(mayDrop(device, setting)));
-      }
+      service.servers().forEach(s -> doubtful.putAll(rules.settingsThatMayDrop(service.key(), s)));
+    }
+    if (obstacles.keySet().stream().noneMatch(Obstacle.ForwardingOff.class::isInstance)) {
+      describeGlobalSetting(ipv6, !translated.isEmpty());
     }
     obstacles.forEach((obstacle, affected) -> findings.add(failure(obstacle, names(affected))));
-    findings.addAll(doubts);
-    for (String setting : List.of(ForwardingRemedy.IPV4, ForwardingRemedy.IPV6)) {
-      if (!faulty.contains(setting)) {
-        describe(setting);
-      }
-    }
-  }
-
-  private static String globalSetting(ForwardedService service) {
-    return service.key().ipv6() ? ForwardingRemedy.IPV6 : ForwardingRemedy.IPV4;
+    doubtful.forEach((device, setting) -> findings.add(mayDrop(device, setting)));
   }
 
   private Finding failure(Obstacle obstacle, String affected) {
@@ -106,11 +93,12 @@ final class ForwardingCheck {
     return ForwardingRemedy.of(setting, facts.defaultRoutes().learned());
   }
 
-  /** The line about the global setting of an IP version whose replies are not dropped. */
-  private void describe(String setting) {
-    String value = facts.kernel().sysctl(setting).orElse("unknown");
-    boolean needed =
-        services.stream().anyMatch(s -> s.translates() && globalSetting(s).equals(setting));
+  private void describeGlobalSetting(boolean ipv6, boolean needed) {
+    String value =
+        facts
+            .kernel()
+            .sysctl(ipv6 ? ForwardingRemedy.IPV6 : ForwardingRemedy.IPV4)
+            .orElse("unknown");
     if (needed && value.equals("0")) {
       findings.add(
           Finding.ok(
@@ -118,10 +106,10 @@ final class ForwardingCheck {
               "0; not needed if the servers' interfaces forward, or the servers are local"));
     } else if (needed) {
       findings.add(Finding.ok(SUBJECT, value + "; NAT needs it"));
-      if (setting.equals(ForwardingRemedy.IPV6) && !facts.defaultRoutes().present()) {
+      if (ipv6 && !facts.defaultRoutes().present()) {
         advertisements();
       }
-    } else if (setting.equals(ForwardingRemedy.IPV4)) {
+    } else if (!ipv6) {
       String use =
           services.isEmpty()
               ? "; NAT needs it to be 1, direct routing does not"

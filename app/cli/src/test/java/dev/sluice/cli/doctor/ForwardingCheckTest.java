@@ -81,7 +81,9 @@ class ForwardingCheckTest {
 
   @Test
   void serversThatAreNotKnownYetNeedForwardingToo() {
-    var machine = new HealthyHost().file(NAT.replace("real_server 10.60.0.11", "real_server dns web.example.com"));
+    var machine =
+        new HealthyHost()
+            .file(NAT.replace("real_server 10.60.0.11", "real_server dns web.example.com"));
     assertThat(machine.complaints()).anyMatch(c -> c.startsWith("FAIL ip_forward"));
   }
 
