@@ -35,12 +35,15 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.InstantSource;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -203,12 +206,16 @@ class ArchitectureTest {
   @Test
   void everyModuleIsChecked() {
     for (String module : ARROWS.keySet()) {
-      if (!Set.of("bench", "invariants", "scenarios").contains(module)) {
+      if (isShipped(module)) {
         assertThat(CLASSES)
             .as(module)
             .anyMatch(c -> c.getPackageName().startsWith("dev.sluice." + module.replace('-', '.')));
       }
     }
+  }
+
+  private static boolean isShipped(String module) {
+    return !layerOf(module).equals("testing");
   }
 
   private static String layerOf(String module) {
@@ -441,6 +448,69 @@ class ArchitectureTest {
       }
     }
     assertThat(tooLong).as("files to split by job").isEmpty();
+  }
+
+  /** What only tests or benchmarks use belongs to them. */
+  @Test
+  void theProductUsesEveryClassThatIsShipped() throws IOException {
+    var shipped = new TreeSet<String>();
+    var open = new ArrayDeque<>(List.of(Main.class.getName()));
+    for (String module : ARROWS.keySet()) {
+      if (isShipped(module)) {
+        shipped.addAll(shippedClasses(folderOf(module)));
+        open.addAll(serviceProviders(folderOf(module)));
+      }
+    }
+    var used = new HashSet<String>();
+    while (!open.isEmpty()) {
+      String name = open.pop();
+      // Generated classes are not followed: the JSON adapters name every record.
+      if (shipped.contains(name.split("\\$", -1)[0]) && used.add(name)) {
+        open.addAll(classesNamedBy(name));
+      }
+    }
+    shipped.removeAll(used);
+    assertThat(shipped).as("classes that neither Main nor a service provider leads to").isEmpty();
+  }
+
+  /**
+   * The top-level classes of a module's sources, except those that its pom keeps out of the jar.
+   */
+  private static List<String> shippedClasses(Path module) throws IOException {
+    List<String> excluded =
+        groups("<exclude>(dev/[\\w/]+)\\*</exclude>", Files.readString(module.resolve("pom.xml")));
+    Path sources = module.resolve("src/main/java");
+    try (var files = Files.walk(sources)) {
+      return files
+          .map(file -> sources.relativize(file).toString())
+          .filter(file -> file.endsWith(".java") && !file.endsWith("-info.java"))
+          .filter(file -> excluded.stream().noneMatch(file::startsWith))
+          .map(file -> file.replace(".java", "").replace('/', '.'))
+          .toList();
+    }
+  }
+
+  private static List<String> serviceProviders(Path module) throws IOException {
+    Path info = module.resolve("src/main/java/module-info.java");
+    return Files.exists(info)
+        ? groups("provides\\s+\\S+\\s+with\\s+([^;]+);", Files.readString(info)).stream()
+            .flatMap(Pattern.compile(",\\s*")::splitAsStream)
+            .toList()
+        : List.of();
+  }
+
+  /** ArchUnit would miss the owners of inlined constants, and plugins, which are loaded by name. */
+  private static List<String> classesNamedBy(String name) throws IOException {
+    try (var in =
+        Main.class.getClassLoader().getResourceAsStream(name.replace('.', '/') + ".class")) {
+      assertThat(in).as("the class file of " + name).isNotNull();
+      String constants = new String(in.readAllBytes(), StandardCharsets.ISO_8859_1);
+      return groups("(dev\\.sluice\\.[\\w.$]+)", constants.replace('/', '.'));
+    }
+  }
+
+  private static List<String> groups(String regex, String text) {
+    return Pattern.compile(regex).matcher(text).results().map(found -> found.group(1)).toList();
   }
 
   @Test

@@ -171,11 +171,6 @@ public final class Host {
     return Files.writeString(Path.of("/proc/sys", dotted.replace('.', '/')), value);
   }
 
-  /** The value of a sysctl of this namespace. */
-  public String sysctl(String dotted) {
-    return inside(() -> Files.readString(Path.of("/proc/sys", dotted.replace('.', '/')))).strip();
-  }
-
   private <T> T inside(Callable<T> task) {
     try {
       return NetworkNamespace.in(namespaceFile(), task);

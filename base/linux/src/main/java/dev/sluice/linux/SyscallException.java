@@ -6,7 +6,6 @@ package dev.sluice.linux;
 public final class SyscallException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  private final String call;
   private final int errno;
 
   /**
@@ -24,7 +23,6 @@ public final class SyscallException extends RuntimeException {
             + " ("
             + Errno.text(errno)
             + ")");
-    this.call = call;
     this.errno = errno;
   }
 
@@ -44,13 +42,7 @@ public final class SyscallException extends RuntimeException {
             + Errno.text(errno)
             + "): "
             + details);
-    this.call = call;
     this.errno = errno;
-  }
-
-  /** The C function that failed. */
-  public String call() {
-    return call;
   }
 
   /** The positive errno. */

@@ -4,43 +4,40 @@ package dev.sluice.bfd;
  * Everything a session counts; those up to {@link #AUTH_SEQUENCE} are packets that were dropped.
  */
 public enum BfdCounter {
-  VERSION("version", "another BFD version than 1"),
-  LENGTH("length", "the length field is below that of a control packet"),
-  TRUNCATED("truncated", "the datagram is shorter than the length field says"),
-  ZERO_MULTIPLIER("zero multiplier", "detection multiplier 0"),
-  MULTIPOINT("multipoint", "multipoint bit set"),
-  ZERO_DISCRIMINATOR("zero discriminator", "the sender's own discriminator is 0"),
-  UNKNOWN_DISCRIMINATOR("unknown discriminator", "no session here has this discriminator"),
-  MISSING_DISCRIMINATOR("missing discriminator", "Init or Up without our discriminator"),
-  UNKNOWN_PEER("unknown peer", "no session with the sender"),
-  TTL("TTL", "TTL or hop limit too low: the packet crossed too many routers"),
-  INTERFACE("interface", "by another interface than the one that leads to the neighbour"),
-  TOO_MANY_CALLERS("too many callers", "all places for peers that are not configured are taken"),
-  STRANGER("stranger", "a caller that is in no subnet of the interface it came in by"),
-  AUTH_UNEXPECTED("authentication unexpected", "authenticated, but none is configured here"),
-  AUTH_MISSING("authentication missing", "not authenticated, though it is configured here"),
-  AUTH_TYPE("authentication type", "another authentication type than ours"),
-  AUTH_KEY("authentication key", "a key ID that is not configured here"),
-  AUTH_LENGTH("authentication length", "the authentication section has a wrong length"),
-  AUTH_FAILED("authentication failed", "the password or the digest does not match"),
-  AUTH_SEQUENCE("authentication sequence", "a sequence number out of order: a replay"),
+  VERSION("another BFD version than 1"),
+  LENGTH("the length field is below that of a control packet"),
+  TRUNCATED("the datagram is shorter than the length field says"),
+  ZERO_MULTIPLIER("detection multiplier 0"),
+  MULTIPOINT("multipoint bit set"),
+  ZERO_DISCRIMINATOR("the sender's own discriminator is 0"),
+  UNKNOWN_DISCRIMINATOR("no session here has this discriminator"),
+  MISSING_DISCRIMINATOR("Init or Up without our discriminator"),
+  UNKNOWN_PEER("no session with the sender"),
+  TTL("TTL or hop limit too low: the packet crossed too many routers"),
+  INTERFACE("by another interface than the one that leads to the neighbour"),
+  TOO_MANY_CALLERS("all places for peers that are not configured are taken"),
+  STRANGER("a caller that is in no subnet of the interface it came in by"),
+  AUTH_UNEXPECTED("authenticated, but none is configured here"),
+  AUTH_MISSING("not authenticated, though it is configured here"),
+  AUTH_TYPE("another authentication type than ours"),
+  AUTH_KEY("a key ID that is not configured here"),
+  AUTH_LENGTH("the authentication section has a wrong length"),
+  AUTH_FAILED("the password or the digest does not match"),
+  AUTH_SEQUENCE("a sequence number out of order: a replay"),
 
-  RECEIVED("received", "control packets that passed every check"),
-  SENT("sent", "control packets sent"),
-  SEND_FAILED("send failed", "control packets that the kernel refused to send"),
-  BECAME_UP("became up", "times the session came up"),
-  LEFT_UP("left up", "times the session left Up, for whatever reason"),
-  TIMED_OUT("timed out", "times the session left Up because the peer was silent"),
-  TAKEN_DOWN("taken down", "times an administrator took it down while it was Up: no failure"),
-  HELD_UP("held up", "times we stood still so long that it was not counted as the peer's silence"),
-  PACKETS_LOST(
-      "packets lost", "times our receive buffer overflowed during a silence, so that we waited on");
+  RECEIVED("control packets that passed every check"),
+  SENT("control packets sent"),
+  SEND_FAILED("control packets that the kernel refused to send"),
+  BECAME_UP("times the session came up"),
+  LEFT_UP("times the session left Up, for whatever reason"),
+  TIMED_OUT("times the session left Up because the peer was silent"),
+  TAKEN_DOWN("times an administrator took it down while it was Up: no failure"),
+  HELD_UP("times we stood still so long that it was not counted as the peer's silence"),
+  PACKETS_LOST("times our receive buffer overflowed during a silence, so that we waited on");
 
-  private final String label;
   private final String meaning;
 
-  BfdCounter(String label, String meaning) {
-    this.label = label;
+  BfdCounter(String meaning) {
     this.meaning = meaning;
   }
 
@@ -52,11 +49,6 @@ public enum BfdCounter {
   /** Whether the packets were dropped for their authentication. */
   public boolean authentication() {
     return compareTo(AUTH_UNEXPECTED) >= 0 && dropped();
-  }
-
-  /** A few words for tables. */
-  public String label() {
-    return label;
   }
 
   /** One line for help texts and metrics. */

@@ -43,10 +43,6 @@ final class ServerLine {
     }
   }
 
-  boolean isEmpty() {
-    return words.isEmpty();
-  }
-
   /** How many of the columns address, port and weight it is the header of; 0: it is no header. */
   int columns() {
     List<String> titles = words.stream().map(word -> word.toLowerCase(Locale.ROOT)).toList();

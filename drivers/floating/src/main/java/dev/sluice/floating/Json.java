@@ -35,14 +35,6 @@ record Json(String path, @Nullable Object value) {
     return value == null;
   }
 
-  /** This, which has to be an object: else a missing member would look like a null. */
-  Json object() throws Refusal {
-    if (!(value instanceof Map)) {
-      throw unexpected();
-    }
-    return this;
-  }
-
   List<Json> items() throws Refusal {
     if (!(value instanceof List<?> list)) {
       throw unexpected();

@@ -204,10 +204,5 @@ public record SyncSnapshot(
       @Nullable String site,
       Instant since,
       boolean refused,
-      boolean itself) {
-    /** Of one that does not answer. */
-    public Absence(@Nullable String name, Instant since) {
-      this(name, null, since, false, false);
-    }
-  }
+      boolean itself) {}
 }

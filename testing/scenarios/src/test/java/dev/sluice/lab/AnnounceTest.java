@@ -5,6 +5,7 @@ import static dev.sluice.lab.Fabric.VIP6;
 import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.scenarios.ConfigBlocks;
 import dev.sluice.scenarios.Frr;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,6 +3,7 @@ package dev.sluice.lab;
 import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.scenarios.ConfigBlocks;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Order;

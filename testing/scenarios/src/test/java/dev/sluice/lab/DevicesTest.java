@@ -2,6 +2,7 @@ package dev.sluice.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.scenarios.ConfigBlocks;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

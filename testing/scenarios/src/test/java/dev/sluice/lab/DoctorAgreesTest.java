@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.linux.NetworkNamespace;
+import dev.sluice.scenarios.ConfigBlocks;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

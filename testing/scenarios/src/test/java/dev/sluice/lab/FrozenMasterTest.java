@@ -3,6 +3,7 @@ package dev.sluice.lab;
 import static dev.sluice.lab.SyncedPair.VIP;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.scenarios.ConfigBlocks;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

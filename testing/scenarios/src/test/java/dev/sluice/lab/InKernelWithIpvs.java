@@ -1,6 +1,7 @@
 package dev.sluice.lab;
 
 import dev.sluice.scenarios.GuestKernel;
+import dev.sluice.scenarios.JavaProgram;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;

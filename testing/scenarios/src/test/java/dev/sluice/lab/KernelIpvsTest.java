@@ -3,6 +3,7 @@ package dev.sluice.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.scenarios.ConfigBlocks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Map;

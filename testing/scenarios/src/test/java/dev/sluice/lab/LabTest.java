@@ -3,6 +3,7 @@ package dev.sluice.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.scenarios.JavaProgram;
 import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

@@ -4,6 +4,7 @@ import static dev.sluice.lab.Fabric.VIP;
 import static dev.sluice.lab.Fabric.VIP6;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.scenarios.ConfigBlocks;
 import dev.sluice.scenarios.Frr;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import dev.sluice.scenarios.ConfigBlocks;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

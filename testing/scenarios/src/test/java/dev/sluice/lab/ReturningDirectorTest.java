@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.scenarios.ConfigBlocks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;

@@ -4,6 +4,7 @@ import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.scenarios.ConfigBlocks;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

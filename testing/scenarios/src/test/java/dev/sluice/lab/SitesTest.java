@@ -5,6 +5,7 @@ import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.TwoSites.Place;
+import dev.sluice.scenarios.ConfigBlocks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

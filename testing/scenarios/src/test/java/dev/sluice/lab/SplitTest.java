@@ -5,6 +5,7 @@ import static dev.sluice.lab.SyncedPair.SERVERS;
 import static dev.sluice.lab.SyncedPair.VIP;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.scenarios.ConfigBlocks;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;

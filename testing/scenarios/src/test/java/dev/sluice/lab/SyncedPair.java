@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import dev.sluice.scenarios.ConfigBlocks;
 import dev.sluice.scenarios.DirectorPair;
 import java.util.List;
 import java.util.function.IntFunction;

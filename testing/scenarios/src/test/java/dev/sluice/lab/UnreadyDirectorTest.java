@@ -6,6 +6,7 @@ import static dev.sluice.lab.SyncedPair.SERVERS;
 import static dev.sluice.lab.SyncedPair.VIP;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.scenarios.ConfigBlocks;
 import java.util.List;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;

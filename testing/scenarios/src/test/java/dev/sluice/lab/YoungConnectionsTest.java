@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.scenarios.ConfigBlocks;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

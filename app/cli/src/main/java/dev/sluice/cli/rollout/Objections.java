@@ -17,10 +17,6 @@ final class Objections {
     this.force = force;
   }
 
-  boolean isForced() {
-    return force;
-  }
-
   /** The reasons, each followed by its remedy; empty: the change may begin. */
   List<String> refusals() {
     return List.copyOf(refusals);

@@ -35,11 +35,6 @@ final class Roff {
     return this;
   }
 
-  Roff subheading(String title) {
-    out.append(".SS ").append(quoted(title)).append('\n');
-    return this;
-  }
-
   /** Filled to the reader's width. */
   Roff text(String text) {
     text.lines().forEach(line -> out.append(escaped(line)).append('\n'));

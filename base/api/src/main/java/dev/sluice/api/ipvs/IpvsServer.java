@@ -65,9 +65,4 @@ public record IpvsServer(
     /** IP in IP. */
     public static final Tunnel IPIP = new Tunnel(TunnelType.IPIP, 0, Checksum.NONE);
   }
-
-  /** Address and port, which identify it within its service. */
-  public String place() {
-    return (address.indexOf(':') < 0 ? address : "[" + address + "]") + ":" + port;
-  }
 }

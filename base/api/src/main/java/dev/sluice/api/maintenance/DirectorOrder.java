@@ -20,11 +20,6 @@ public record DirectorOrder(
     this(back, force, waits, dryRun, null);
   }
 
-  /** The same of another author. */
-  public DirectorOrder withAuthor(String author) {
-    return new DirectorOrder(back, force, waits, dryRun, author);
-  }
-
   /** The same as a dry run. */
   public DirectorOrder asDryRun() {
     return new DirectorOrder(back, force, waits, true, by);

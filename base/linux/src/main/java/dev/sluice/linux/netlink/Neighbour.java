@@ -27,9 +27,4 @@ public record Neighbour(int ifindex, InetAddress address, @Nullable MacAddress m
   public boolean usable() {
     return mac != null && (state & VALID) != 0;
   }
-
-  /** Whether the kernel asked and nobody answered. */
-  public boolean failed() {
-    return state == FAILED;
-  }
 }

@@ -84,10 +84,6 @@ public final class Subprocess {
 
   /** The end of a process. */
   public sealed interface Exit {
-    /** Whether it exited with status 0. */
-    default boolean success() {
-      return this instanceof Exited(int status) && status == 0;
-    }
 
     /** The end in a log line: "exit status 3", "killed by signal 9". */
     String words();

@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PacketDestination {
   final MessageHeader message;
-  private final InetAddress to;
 
   /**
    * A target.
@@ -44,7 +43,6 @@ public final class PacketDestination {
       throw new IllegalArgumentException(
           Addresses.text(from) + " and " + Addresses.text(to) + " are of different families");
     }
-    this.to = to;
     message = new MessageHeader(arena, 128);
     boolean v4 = to instanceof Inet4Address;
     MemorySegment control = message.control;
@@ -73,10 +71,5 @@ public final class PacketDestination {
       end = MessageHeader.align(at + 4);
     }
     message.controlLength(end);
-  }
-
-  /** The destination address. */
-  public InetAddress to() {
-    return to;
   }
 }

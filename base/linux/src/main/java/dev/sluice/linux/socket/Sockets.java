@@ -29,7 +29,6 @@ public final class Sockets {
 
   public static final int SOL_SOCKET = 1;
   public static final int SO_ERROR = 4;
-  static final int SO_SNDBUF = 7;
   public static final int SO_RCVBUF = 8;
   public static final int SO_PRIORITY = 12;
   public static final int SO_LINGER = 13;

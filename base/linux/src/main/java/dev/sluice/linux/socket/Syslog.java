@@ -15,9 +15,6 @@ public final class Syslog implements AutoCloseable {
   /** Facility of system daemons. */
   public static final int DAEMON = 3;
 
-  /** The first of the eight facilities for local use: local0 is 16, local7 is 23. */
-  public static final int LOCAL0 = 16;
-
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("MMM ppd HH:mm:ss", Locale.ROOT);
 

@@ -105,15 +105,6 @@ public final class UdpSocket implements AutoCloseable {
   }
 
   /**
-   * Receives the datagrams of a group on an interface, and none of groups that only others have
-   * joined.
-   */
-  public void joinMulticast(InetAddress group, int ifindex) {
-    multicast.all(false);
-    multicast.membership(true, group, ifindex);
-  }
-
-  /**
    * How multicast leaves: by which interface, and how far; this machine does not hear it.
    *
    * @param ttl or hop limit, 0 to 255

@@ -151,11 +151,6 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
         : forwarder.redispatcher.onRefusal(entry, clock.getAsLong());
   }
 
-  /** Whether the connection has an entry. */
-  public boolean knows(VirtualServer.Key service, InetAddress client, int port) {
-    return serverOf(service, client, port) != null;
-  }
-
   /** The server in the connection's entry, perhaps a removed one; null: it has no entry. */
   public @Nullable RealKey serverOf(VirtualServer.Key service, InetAddress client, int port) {
     Entry entry = connections.find(Flow.of(service, client, port), clock.getAsLong());

@@ -71,11 +71,6 @@ public final class SyncDriver implements AutoCloseable {
     return new SyncDriver(access, events, changed, PeerTls::of, null);
   }
 
-  /** The same, for a caller that polls. */
-  public static SyncDriver start(ConnectionAccess access, Consumer<SyncEvent> events) {
-    return start(access, events, () -> {});
-  }
-
   /**
    * Applies a configuration. Connections with peers that remain go on; the key file is read again,
    * and ends those whose key it does not have any more.

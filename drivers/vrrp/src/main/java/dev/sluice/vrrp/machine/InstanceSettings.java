@@ -42,43 +42,6 @@ public record InstanceSettings(
   /** With {@code fast_failover}, three packets of 50 ms. */
   private static final long BFD_DETECTION_NANOS = 150_000_000L;
 
-  /** Settings without sluice's own additions. */
-  public InstanceSettings(
-      String name,
-      int version,
-      int priority,
-      long advertIntervalNanos,
-      int downTimerAdverts,
-      boolean startAsMaster,
-      boolean preempt,
-      long preemptDelayNanos,
-      boolean lowerPrioNoAdvert,
-      boolean higherPrioSendAdvert,
-      boolean inSyncGroup,
-      boolean unicast,
-      GarpSettings garp) {
-    this(
-        name,
-        version,
-        priority,
-        advertIntervalNanos,
-        downTimerAdverts,
-        startAsMaster,
-        preempt,
-        preemptDelayNanos,
-        lowerPrioNoAdvert,
-        higherPrioSendAdvert,
-        inSyncGroup,
-        unicast,
-        garp,
-        false,
-        false,
-        false,
-        0,
-        false,
-        false);
-  }
-
   /** The settings of a configured instance. */
   public static InstanceSettings of(VrrpInstance instance, boolean inSyncGroup) {
     return new InstanceSettings(

@@ -5,7 +5,6 @@ import dev.sluice.vrrp.machine.SyncGroupMachine.Trigger;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -404,11 +403,6 @@ public final class VrrpRouter {
   /** Whether there is such an instance. */
   public boolean has(String instance) {
     return slots.containsKey(instance);
-  }
-
-  /** The instances' names in configured order. */
-  public Collection<String> instances() {
-    return Collections.unmodifiableCollection(slots.keySet());
   }
 
   /** A group's state; INIT when there is no such group. */

@@ -129,10 +129,6 @@ public sealed interface Symptom {
       @Nullable InetAddress host,
       boolean server)
       implements Symptom {
-    /** Whether the hardware address is one that only the master of a virtual router has. */
-    public boolean ofVirtualRouter() {
-      return mac.startsWith("00:00:5e:00:0");
-    }
 
     @Override
     public Object subject() {

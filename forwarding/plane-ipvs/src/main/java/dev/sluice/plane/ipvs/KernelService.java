@@ -34,9 +34,6 @@ public record KernelService(
   /** Its second one: {@code sh-port}, {@code mh-port}. */
   public static final int PORT = 0x10;
 
-  /** Its third one, which no scheduler reads. */
-  public static final int FLAG_3 = 0x20;
-
   /** A service in the kernel's list. */
   public record Listed(KernelService service, KernelStats stats) {}
 

@@ -1,9 +1,9 @@
 package dev.sluice.plane.ipvs;
 
-import dev.sluice.lab.JavaProgram;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.LabException;
 import dev.sluice.scenarios.GuestKernel;
+import dev.sluice.scenarios.JavaProgram;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -5,8 +5,8 @@ import dev.sluice.config.ConfigFile;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.LoadVerdict;
 import dev.sluice.lab.Command;
-import dev.sluice.lab.JavaProgram;
 import dev.sluice.lab.Lab;
+import dev.sluice.scenarios.JavaProgram;
 import java.nio.file.Path;
 import java.util.List;
 

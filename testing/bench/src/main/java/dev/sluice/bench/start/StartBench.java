@@ -6,8 +6,8 @@ import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.rig.Spread;
 import dev.sluice.bench.rig.Table;
 import dev.sluice.bench.rig.Usage;
-import dev.sluice.lab.ConfigBlocks;
 import dev.sluice.lab.Director;
+import dev.sluice.scenarios.ConfigBlocks;
 import java.util.LinkedHashMap;
 import java.util.Map;
 

@@ -1,8 +1,8 @@
 package dev.sluice.bench.sync;
 
 import dev.sluice.lab.Host;
-import dev.sluice.lab.JavaProgram;
 import dev.sluice.lab.LabProcess;
+import dev.sluice.scenarios.JavaProgram;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;

@@ -5,7 +5,6 @@ import static dev.sluice.lab.floating.Cloud.ADDRESS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.Command;
-import dev.sluice.lab.ConfigBlocks;
 import dev.sluice.lab.Director;
 import dev.sluice.lab.HeldConnections;
 import dev.sluice.lab.Host;
@@ -15,6 +14,7 @@ import dev.sluice.lab.LabExtension;
 import dev.sluice.lab.Requirements;
 import dev.sluice.lab.Segment;
 import dev.sluice.lab.SyncKey;
+import dev.sluice.scenarios.ConfigBlocks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package dev.sluice.lab;
+package dev.sluice.scenarios;
 
 import java.io.File;
 import java.nio.file.Path;
