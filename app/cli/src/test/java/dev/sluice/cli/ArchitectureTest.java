@@ -21,6 +21,8 @@ import com.tngtech.archunit.core.domain.properties.HasName;
 import com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.MacAddress;
@@ -337,6 +339,24 @@ class ArchitectureTest {
   void noCyclesBetweenThePackagesOf(String module) {
     // The pattern takes the module's root package as a slice, too.
     slices().matching("dev.sluice.(**)").should().beFreeOfCycles().check(classesOf(module));
+  }
+
+  /** Rows are static fields: in a cycle of classes, one may be read before it is set. */
+  @Test
+  void noCyclesBetweenTheClassesThatReadTheConfiguration() {
+    var byFile =
+        new SliceAssignment() {
+          @Override
+          public SliceIdentifier getIdentifierOf(JavaClass type) {
+            return SliceIdentifier.of(type.getName().replaceFirst("\\$.*", ""));
+          }
+
+          @Override
+          public String getDescription() {
+            return "their files";
+          }
+        };
+    slices().assignedFrom(byFile).should().beFreeOfCycles().check(classesOf("config.read"));
   }
 
   /** A second harness would answer users from a model that the invariants never see. */

@@ -19,11 +19,7 @@ import dev.sluice.config.read.service.ServiceGroupBuilder;
 import dev.sluice.config.read.service.SiteBuilder;
 import dev.sluice.config.read.service.SiteDefaults;
 import dev.sluice.config.read.service.VirtualServerBuilder;
-import dev.sluice.config.read.track.BfdBuilder;
-import dev.sluice.config.read.track.ProgramBuilder;
-import dev.sluice.config.read.track.ScriptBuilder;
-import dev.sluice.config.read.track.TrackFileBuilder;
-import dev.sluice.config.read.track.TrackProcessBuilder;
+import dev.sluice.config.read.track.DefinedTrackers;
 import dev.sluice.config.read.vrrp.GarpGroupBuilder;
 import dev.sluice.config.read.vrrp.InstanceBuilder;
 import dev.sluice.config.read.vrrp.SyncGroupBuilder;
@@ -41,11 +37,7 @@ import org.jspecify.annotations.Nullable;
 /** A whole configuration while it is read: the builder of the outermost block. */
 public final class ConfigurationBuilder extends Values {
   public final Values global = new Values(null);
-  public final Map<String, ScriptBuilder> scripts = new LinkedHashMap<>();
-  public final Map<String, TrackFileBuilder> trackFiles = new LinkedHashMap<>();
-  public final Map<String, TrackProcessBuilder> trackProcesses = new LinkedHashMap<>();
-  public final Map<String, ProgramBuilder> programs = new LinkedHashMap<>();
-  public final Map<String, BfdBuilder> bfds = new LinkedHashMap<>();
+  public final DefinedTrackers trackers = new DefinedTrackers();
   public final List<SyncGroupBuilder> syncGroups = new ArrayList<>();
   public final Map<String, InstanceBuilder> instances = new LinkedHashMap<>();
   public final Map<String, TrackGroup> trackGroups = new LinkedHashMap<>();
@@ -58,15 +50,6 @@ public final class ConfigurationBuilder extends Values {
   public final List<VirtualAddress> staticAddresses = new ArrayList<>();
   public final List<RouteSpec> staticRoutes = new ArrayList<>();
   public final List<RuleSpec> staticRules = new ArrayList<>();
-
-  /** Block and name of what a line asked for and nothing above it defined. */
-  public final Set<String> askedTooEarly = new HashSet<>();
-
-  /** An interface that does not exist is named where VRRP needs it. */
-  public boolean unknownDevice;
-
-  /** The preference of a rule that has none. */
-  public long nextPreference = 16384;
 
   public final List<LvsSetting> lvsSettings = new ArrayList<>();
   public final List<String> nativeXdp = new ArrayList<>();

@@ -14,6 +14,7 @@ import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.config.read.api.ApiBuilder;
 import dev.sluice.config.read.check.CheckerCompletion;
+import dev.sluice.config.read.cluster.ClusterBlock;
 import dev.sluice.config.read.floating.FloatingBuilder;
 import dev.sluice.config.read.global.DaemonKeywords;
 import dev.sluice.config.read.global.GlobalTable;
@@ -22,7 +23,7 @@ import dev.sluice.config.read.service.IpvsLint;
 import dev.sluice.config.read.service.LocalAddressGroup;
 import dev.sluice.config.read.service.ServiceGroupBuilder;
 import dev.sluice.config.read.service.ServiceLint;
-import dev.sluice.config.read.service.SiteBuilder;
+import dev.sluice.config.read.service.SiteLint;
 import dev.sluice.config.read.service.UnchangedServices;
 import dev.sluice.config.read.service.VirtualServerCompletion;
 import dev.sluice.config.read.service.VirtualServerTable;
@@ -70,7 +71,8 @@ public final class Loader {
     if (context.reader().openCompanion(complete)) {
       parser.parse(RootTable.TABLE, config);
     }
-    Cluster cluster = config.cluster == null ? null : config.cluster.expand(config, context);
+    Cluster cluster =
+        config.cluster == null ? null : ClusterBlock.expand(config.cluster, config, context);
     if (!unchanged.fit(config)) {
       return null;
     }
@@ -90,8 +92,16 @@ public final class Loader {
     GlobalDefs global = GlobalTable.build(config.global, scripts::global, vrrpCounts, checkersRun);
     scripts.counting(checkersRun);
     var checks =
-        new CheckerCompletion(config.trackFiles, config.bfds, config.certificate, context, scripts);
-    List<TrackProgram> programs = ProgramBuilder.build(config, instances, groups, checks, context);
+        new CheckerCompletion(
+            config.trackers.files, config.trackers.bfds, config.certificate, context, scripts);
+    List<TrackProgram> programs =
+        ProgramBuilder.build(
+            config.trackers.programs.values(),
+            config.trackers.askedTooEarly,
+            instances,
+            groups,
+            checks,
+            context);
     TrackerDefs trackers = trackers(config, context, vrrpScripts, programs);
     List<FloatingAddress> floating =
         FloatingBuilder.build(config.floating, instances, scripts, context);
@@ -105,7 +115,10 @@ public final class Loader {
             trackers,
             config.garpGroups.stream().map(GarpGroupBuilder::build).toList(),
             new StaticObjects(
-                LocalAddressGroup.placed(config), config.staticRoutes, config.staticRules),
+                LocalAddressGroup.placed(
+                    config.staticAddresses, config.localAddressGroups.values()),
+                config.staticRoutes,
+                config.staticRules),
             services.services(),
             services.selected(),
             new LvsDefs(
@@ -123,7 +136,9 @@ public final class Loader {
             config.site,
             ApiBuilder.build(config.apis, context),
             floating,
-            config.kubernetes == null ? null : config.kubernetes.build(config, running, context),
+            config.kubernetes == null
+                ? null
+                : config.kubernetes.build(config.announce != null, running, context),
             cluster);
     scripts.judge(configuration);
     VrrpLint.run(config, configuration, context);
@@ -131,7 +146,7 @@ public final class Loader {
     if (config.announce != null) {
       config.announce.lint(configuration, context.diagnostics());
     }
-    SiteBuilder.lint(config, configuration, context.diagnostics());
+    SiteLint.run(config, configuration, context.diagnostics());
     return new Loaded(
         configuration, UnchangedServices.of(config), IpvsLint.of(config, configuration));
   }
@@ -143,8 +158,8 @@ public final class Loader {
       List<TrackProgram> programs) {
     return new TrackerDefs(
         scripts,
-        config.trackFiles.values().stream().map(TrackFileBuilder::build).toList(),
-        config.trackProcesses.values().stream().map(TrackProcessBuilder::build).toList(),
+        config.trackers.files.values().stream().map(TrackFileBuilder::build).toList(),
+        config.trackers.processes.values().stream().map(TrackProcessBuilder::build).toList(),
         programs,
         BfdCompletion.instances(config, context.diagnostics()),
         List.copyOf(config.trackGroups.values()));

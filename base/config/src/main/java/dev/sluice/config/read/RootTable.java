@@ -1,25 +1,29 @@
 package dev.sluice.config.read;
 
+import dev.sluice.config.model.address.RouteSpec;
+import dev.sluice.config.model.address.RuleSpec;
 import dev.sluice.config.model.track.TrackGroup;
 import dev.sluice.config.read.address.AddressLine;
 import dev.sluice.config.read.address.RouteLine;
 import dev.sluice.config.read.address.RuleLine;
 import dev.sluice.config.read.announce.AnnounceBuilder;
 import dev.sluice.config.read.api.ApiBuilder;
-import dev.sluice.config.read.cluster.ClusterBuilder;
-import dev.sluice.config.read.floating.FloatingTable;
+import dev.sluice.config.read.cluster.ClusterBlock;
+import dev.sluice.config.read.floating.FloatingBlock;
 import dev.sluice.config.read.global.DaemonKeywords;
 import dev.sluice.config.read.global.GlobalTable;
 import dev.sluice.config.read.service.KubernetesBuilder;
 import dev.sluice.config.read.service.ServiceBlocks;
-import dev.sluice.config.read.service.SiteBuilder;
-import dev.sluice.config.read.track.ProgramBuilder;
+import dev.sluice.config.read.service.SiteBlock;
 import dev.sluice.config.read.track.TrackerDefinitions;
 import dev.sluice.config.read.vrrp.VrrpBlocks;
+import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
+import dev.sluice.config.table.BlockValues;
+import dev.sluice.config.table.Setting;
 import dev.sluice.config.text.Word;
-import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The outermost keywords. */
 final class RootTable {
@@ -32,11 +36,10 @@ final class RootTable {
         .lines(
             "static_ipaddress",
             "ADDRESS[/LENGTH] [options]",
-            _ -> {},
             (b, args) -> {
-              AddressLine.Parsed parsed = AddressLine.read(b, args, true);
+              AddressLine.Parsed parsed = AddressLine.read(args, b.trackGroups.keySet());
               if (parsed != null) {
-                b.unknownDevice |= parsed.unknownDevice();
+
                 b.staticAddresses.add(parsed.address());
               }
             })
@@ -45,12 +48,11 @@ final class RootTable {
         .lines(
             "static_routes",
             "ROUTE",
-            _ -> {},
             (b, args) -> {
-              RouteLine.Parsed parsed = RouteLine.read(b, args, true);
-              b.unknownDevice |= parsed.unknownDevice();
-              if (parsed.route() != null) {
-                b.staticRoutes.add(parsed.route());
+              RouteSpec route = RouteLine.read(args, b.trackGroups.keySet());
+
+              if (route != null) {
+                b.staticRoutes.add(route);
               }
             })
         .meaning("Routes that are present in every state.");
@@ -58,23 +60,17 @@ final class RootTable {
         .lines(
             "static_rules",
             "RULE",
-            _ -> {},
             (b, args) -> {
-              RuleLine.Parsed parsed = RuleLine.read(b, args, true);
-              b.unknownDevice |= parsed.unknownDevice();
-              if (parsed.rule() != null) {
-                b.staticRules.add(parsed.rule());
+              RuleSpec rule = RuleLine.read(args, b.trackGroups.keySet());
+
+              if (rule != null) {
+                b.staticRules.add(rule);
               }
             })
         .meaning("Routing rules that are present in every state.");
-    Block<List<String>> group = Block.named("track_group");
-    group
-        .lines(
-            "group",
-            "INSTANCE",
-            _ -> {},
-            (b, args) -> args.rest().forEach(word -> b.add(word.text())))
-        .meaning("The instances.");
+    Block<BlockValues> group = Block.named("track_group");
+    Setting<List<Word>> members =
+        group.list("group", "INSTANCE", Args::rest).meaning("The instances.");
     TABLE
         .block(
             "track_group",
@@ -82,19 +78,78 @@ final class RootTable {
             group,
             (b, args) -> {
               Word name = BlockNames.claim(b.trackGroups.keySet(), args, "track_group");
-              if (name == null) {
-                return null;
-              }
-              List<String> members = new ArrayList<>();
-              members.add(name.text());
-              return members;
+              return name == null ? null : new BlockValues(null, name.text(), name.at());
             },
-            (b, child, context) ->
+            (b, child, _) ->
                 b.trackGroups.put(
-                    child.get(0), new TrackGroup(child.get(0), child.subList(1, child.size()))))
+                    child.name,
+                    new TrackGroup(
+                        child.name, child.concat(members).stream().map(Word::text).toList())))
         .meaning(
             "Instances affected by the loss of a static object; sluice restores the object"
                 + " immediately instead.");
+  }
+
+  /** Several blocks count as one. */
+  private static void announce() {
+    TABLE
+        .block(
+            "announce",
+            "",
+            AnnounceBuilder.TABLE,
+            (b, args) -> {
+              if (b.announce == null) {
+                b.announce = new AnnounceBuilder(args.at());
+              }
+              return b.announce;
+            },
+            (b, child, context) -> {})
+        .since("sluice")
+        .meaning(
+            "Virtual addresses that BIRD or FRR announces to the routers, so that several"
+                + " directors serve them at the same time.");
+  }
+
+  private static void kubernetes() {
+    TABLE
+        .block(
+            "kubernetes",
+            "",
+            KubernetesBuilder.TABLE,
+            RootTable::openKubernetes,
+            (b, child, context) -> b.kubernetes = child)
+        .since("sluice")
+        .meaning(
+            "Gives the Services of type LoadBalancer of a Kubernetes cluster addresses, and serves them.");
+  }
+
+  private static void api() {
+    TABLE
+        .block(
+            "api",
+            "",
+            ApiBuilder.TABLE,
+            (b, args) -> new ApiBuilder(args.at()),
+            (b, child, context) -> b.apis.add(child))
+        .since("sluice")
+        .meaning(
+            "Serves health, metrics and the JSON API over HTTP. There may be several"
+                + " blocks, each with its own certificate.");
+  }
+
+  private static @Nullable KubernetesBuilder openKubernetes(
+      ConfigurationBuilder config, Args args) {
+    if (config.kubernetes == null) {
+      return new KubernetesBuilder(args.at());
+    }
+    args.diagnostics()
+        .error(
+            args.at(),
+            "second-cluster",
+            "there is a block kubernetes already",
+            "this one is skipped",
+            "a daemon serves one cluster");
+    return null;
   }
 
   static {
@@ -102,18 +157,18 @@ final class RootTable {
         .block(
             "global_defs", "", GlobalTable.TABLE, (b, args) -> b.global, (b, child, context) -> {})
         .meaning("Global settings.");
-    ClusterBuilder.add(TABLE);
+    ClusterBlock.add(TABLE);
     TABLE.add(DaemonKeywords.ROWS);
     statics();
     TrackerDefinitions.add(TABLE);
-    ProgramBuilder.add(TABLE);
+
     VrrpBlocks.add(TABLE);
     ServiceBlocks.add(TABLE);
-    AnnounceBuilder.add(TABLE);
-    SiteBuilder.add(TABLE);
-    FloatingTable.add(TABLE);
-    KubernetesBuilder.add(TABLE);
-    ApiBuilder.add(TABLE);
+    announce();
+    SiteBlock.add(TABLE);
+    FloatingBlock.add(TABLE);
+    kubernetes();
+    api();
     String alibaba = "a block of Alibaba's LVS and DPVS; sluice ignores it, as keepalived does";
     TABLE.dialect("blklst_address_group", alibaba);
     TABLE.dialect("whtlst_address_group", alibaba);

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <B> what the block builds
  */
-public final class Block<B> {
+public final class Block<B extends Values> {
   private final String name;
   private final List<Keyword<?>> rows = new ArrayList<>();
   private final Map<String, Keyword<?>> byName = new HashMap<>();
@@ -29,12 +28,12 @@ public final class Block<B> {
    *
    * @param name the block's keyword; "the configuration" for the outermost
    */
-  public static <B> Block<B> named(String name) {
+  public static <B extends Values> Block<B> named(String name) {
     return new Block<>(name);
   }
 
   /** Rows that become a part of one or more tables, by {@link #add(Block)}. */
-  public static <B> Block<B> part() {
+  public static <B extends Values> Block<B> part() {
     return new Block<>("");
   }
 
@@ -128,28 +127,14 @@ public final class Block<B> {
     flag(keyword).dialect(explanation);
   }
 
-  /** A keyword with parameters on its line. */
-  public <T> Action<B> row(String keyword, ValueType<T> type, BiConsumer<B, T> set) {
-    return add(
-        new Action<B>(
-            keyword,
-            new Keyword.Shape.Line<>(type, (builder, value, args) -> set.accept(builder, value))));
-  }
-
-  /** A keyword whose setter wants to know the place. */
-  public <T> Action<B> rowAt(String keyword, ValueType<T> type, Keyword.Setter<B, T> set) {
+  /** A keyword whose line runs code instead of storing a value. */
+  public <T> Action<B> action(String keyword, ValueType<T> type, Keyword.Setter<B, T> set) {
     return add(new Action<B>(keyword, new Keyword.Shape.Line<>(type, set)));
   }
 
-  /** A keyword without parameters. */
-  public Action<B> flag(String keyword, Consumer<B> set) {
-    return row(keyword, Types.flag(), (builder, value) -> set.accept(builder));
-  }
-
   /** A block of lines that are no keywords. */
-  public Action<B> lines(
-      String keyword, String lineSyntax, Consumer<B> begin, BiConsumer<B, Args> line) {
-    return add(new Action<B>(keyword, new Keyword.Shape.Lines<>(lineSyntax, begin, line)));
+  public Action<B> lines(String keyword, String lineSyntax, BiConsumer<B, Args> line) {
+    return add(new Action<B>(keyword, new Keyword.Shape.Lines<>(lineSyntax, line)));
   }
 
   /**
@@ -175,7 +160,7 @@ public final class Block<B> {
    * @param header what stands between keyword and brace
    * @param open what the block builds; null: its header is faulty, the whole block is skipped
    */
-  public <C> Action<B> block(
+  public <C extends Values> Action<B> block(
       String keyword,
       String header,
       Block<C> block,

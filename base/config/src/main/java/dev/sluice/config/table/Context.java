@@ -28,6 +28,7 @@ public final class Context {
   private final Set<String> missingInterfaces = new LinkedHashSet<>();
   private boolean interfacesMayCome;
   private long notes;
+  private long rulePreference = 16384;
   private final Map<InetAddress, InetAddress> addresses = new HashMap<>();
 
   /**
@@ -73,6 +74,11 @@ public final class Context {
 
   public LineReader reader() {
     return reader;
+  }
+
+  /** The preference of a routing rule that has none: each is below the one before. */
+  public long nextRulePreference() {
+    return rulePreference--;
   }
 
   /** One object for equal addresses: a server may stand behind thousands of services. */

@@ -4,7 +4,6 @@ import dev.sluice.config.model.script.Secrecy;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,8 +74,7 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
     record Line<B, T>(ValueType<T> type, Setter<B, T> set) implements Shape<B> {}
 
     /** A block of lines that are no keywords: names, addresses. */
-    record Lines<B>(String lineSyntax, Consumer<B> begin, BiConsumer<B, Args> line)
-        implements Shape<B> {}
+    record Lines<B>(String lineSyntax, BiConsumer<B, Args> line) implements Shape<B> {}
 
     /** A block with a header, of lines that are no keywords. */
     record NamedLines<B, C>(
@@ -88,7 +86,7 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
         implements Shape<B> {}
 
     /** A block with a table of its own. */
-    record Sub<B, C>(
+    record Sub<B, C extends Values>(
         String header, Block<C> block, BiFunction<B, Args, @Nullable C> open, Closer<B, C> close)
         implements Shape<B> {}
   }

@@ -51,7 +51,7 @@ public final class Parser {
   }
 
   /** Reads everything into the root's builder. */
-  public <R> void parse(Block<R> table, R builder) {
+  public <R extends Values> void parse(Block<R> table, R builder) {
     outermostBlocks();
     body(table, builder, 0, null);
     if (missingBraces > 0) {
@@ -68,14 +68,16 @@ public final class Parser {
     }
   }
 
-  private <B> void body(Block<B> block, B builder, int depth, @Nullable TextSpan opened) {
+  private <B extends Values> void body(
+      Block<B> block, B builder, int depth, @Nullable TextSpan opened) {
     TextSpan around = innermost;
     innermost = opened;
     content(block, builder, depth, opened);
     innermost = around;
   }
 
-  private <B> void content(Block<B> block, B builder, int depth, @Nullable TextSpan opened) {
+  private <B extends Values> void content(
+      Block<B> block, B builder, int depth, @Nullable TextSpan opened) {
     int surplus = 0;
     while (true) {
       TracedText line = reader.next();
@@ -186,7 +188,7 @@ public final class Parser {
         : " of " + begin.file() + ":" + begin.line();
   }
 
-  private <B> void line(Block<B> block, B builder, TracedText line, int depth) {
+  private <B extends Values> void line(Block<B> block, B builder, TracedText line, int depth) {
     List<Word> words = Tokenizer.plain(line, diagnostics);
     if (words.isEmpty()) {
       return;
@@ -324,7 +326,7 @@ public final class Parser {
           "it is ignored",
           "");
     }
-    lines.begin().accept(builder);
+
     TracedText line = reader.next();
     boolean swallows = false;
     if (line != null && !LineReader.isOpen(line)) {
@@ -421,13 +423,13 @@ public final class Parser {
     }
     lines(
         row,
-        new Keyword.Shape.Lines<C>(lines.lineSyntax(), _ -> {}, lines.line()),
+        new Keyword.Shape.Lines<C>(lines.lineSyntax(), lines.line()),
         child,
         header.subList(0, 1));
     lines.close().close(builder, child, context);
   }
 
-  private <B, C> void sub(
+  private <B, C extends Values> void sub(
       Keyword<?> row, Keyword.Shape.Sub<B, C> sub, B builder, List<Word> header, int depth) {
     Args args = new Args(context, header.get(0).text(), "", header, 1);
     C child = depth >= ExpansionLimits.BLOCK_DEPTH ? null : sub.open().apply(builder, args);
@@ -480,7 +482,7 @@ public final class Parser {
 
   /** Null: blocks of this kind are always read. */
   @SuppressWarnings("unchecked") // each table stands beside the blocks of its own kind
-  private <C> @Nullable UnchangedBlocks<C> unchanged(Block<C> table) {
+  private <C extends Values> @Nullable UnchangedBlocks<C> unchanged(Block<C> table) {
     return (UnchangedBlocks<C>) unchanged.get(table);
   }
 
@@ -508,7 +510,7 @@ public final class Parser {
     return lines;
   }
 
-  private <B> void unknown(
+  private <B extends Values> void unknown(
       Block<B> block, B builder, @Nullable Keyword<?> dialect, List<Word> words, TracedText line) {
     Word word = words.get(0);
     TracedText next = reader.next();

@@ -16,6 +16,7 @@ public final class Setting<T> extends Keyword<Setting<T>> {
   private @Nullable T defaultValue;
   private @Nullable Setting<T> inherited;
   private boolean cascades;
+  private @Nullable String secondLineRemedy;
 
   /** Checks what the type has read, and may read further words. */
   @FunctionalInterface
@@ -28,20 +29,18 @@ public final class Setting<T> extends Keyword<Setting<T>> {
     @Nullable T refine(B block, S value, Args args);
   }
 
-  <B, S> Setting(String name, ValueType<S> type, Refinement<B, S, T> refinement) {
+  <B extends Values, S> Setting(String name, ValueType<S> type, Refinement<B, S, T> refinement) {
     super(name);
     shape =
         new Shape.Line<B, S>(
             type,
-            (block, value, args) ->
-                store((Values) block, refinement.refine(block, value, args), args));
+            (block, value, args) -> store(block, refinement.refine(block, value, args), args));
   }
 
   Setting(String name, String lineSyntax, Function<Args, @Nullable T> line) {
     super(name);
     shape =
-        new Shape.Lines<Values>(
-            lineSyntax, _ -> {}, (block, args) -> store(block, line.apply(args), args));
+        new Shape.Lines<Values>(lineSyntax, (block, args) -> store(block, line.apply(args), args));
   }
 
   Setting(Setting<T> other) {
@@ -51,10 +50,19 @@ public final class Setting<T> extends Keyword<Setting<T>> {
     defaultValue = other.defaultValue;
     inherited = other.inherited;
     cascades = other.cascades;
+    secondLineRemedy = other.secondLineRemedy;
   }
 
   private void store(Values block, @Nullable T value, Args args) {
-    if (value != null) {
+    if (value != null && secondLineRemedy != null && block.has(this)) {
+      args.diagnostics()
+          .error(
+              args.at(),
+              "duplicate",
+              "'" + args.subject() + "' is given twice",
+              "the first one applies",
+              secondLineRemedy);
+    } else if (value != null) {
       block.store(this, value, args.words());
     }
   }
@@ -74,6 +82,12 @@ public final class Setting<T> extends Keyword<Setting<T>> {
   /** The value also applies in the blocks inside, unless they have this keyword themselves. */
   public Setting<T> cascades() {
     cascades = true;
+    return this;
+  }
+
+  /** A second line is an error with this remedy, and the first one applies. */
+  public Setting<T> once(String remedy) {
+    secondLineRemedy = remedy;
     return this;
   }
 

@@ -4,6 +4,7 @@ import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.config.text.Word;
 import dev.sluice.linux.Suggestion;
 import java.net.InetAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -341,6 +342,11 @@ public final class Types {
   /** Any word, with its position: a name that is looked up when the file has been read. */
   public static ValueType<Word> word(String what) {
     return new DerivedType.Located(text(what));
+  }
+
+  /** The path of a file. */
+  public static ValueType<Path> file() {
+    return map(text("FILE"), Path::of);
   }
 
   /** A word of limited length; a longer one is cut with a message. */

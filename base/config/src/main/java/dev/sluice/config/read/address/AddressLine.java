@@ -2,7 +2,6 @@ package dev.sluice.config.read.address;
 
 import dev.sluice.config.model.address.Prefix;
 import dev.sluice.config.model.address.VirtualAddress;
-import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Types;
@@ -10,14 +9,11 @@ import dev.sluice.config.text.Word;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.time.Duration;
-import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** {@code ADDRESS[/LENGTH] [options]}: a line of virtual_ipaddress and its like. */
 public final class AddressLine {
-  /** The scopes the kernel has names for. */
-  static final Map<String, Integer> SCOPES =
-      Map.of("global", 0, "universe", 0, "nowhere", 255, "host", 254, "link", 253, "site", 200);
 
   private AddressLine() {}
 
@@ -26,11 +22,10 @@ public final class AddressLine {
    *
    * @param disputed for a fault in its options, keepalived leaves the address out
    */
-  public record Parsed(
-      VirtualAddress address, Word word, boolean unknownDevice, boolean disputed) {}
+  public record Parsed(VirtualAddress address, Word word, boolean disputed) {}
 
-  /** Reads one line; null when it is dropped, which is reported. */
-  public static @Nullable Parsed read(ConfigurationBuilder config, Args args, boolean fixed) {
+  /** Like {@link RouteLine#read}. */
+  public static @Nullable Parsed read(Args args, @Nullable Set<String> trackGroups) {
     Word word = args.tolerant().poll();
     if (word == null) {
       return null;
@@ -61,16 +56,11 @@ public final class AddressLine {
       Long given = Types.integer(lengthArgs, lengthWord, 0, full);
       length = given == null ? full : given.intValue();
     }
-    return options(config, args, word, address, length, fixed);
+    return options(args, word, address, length, trackGroups);
   }
 
   private static @Nullable Parsed options(
-      ConfigurationBuilder config,
-      Args args,
-      Word word,
-      InetAddress address,
-      int length,
-      boolean fixed) {
+      Args args, Word word, InetAddress address, int length, @Nullable Set<String> trackGroups) {
     boolean v4 = address instanceof Inet4Address;
     Prefix peer = null;
     boolean home = false;
@@ -86,7 +76,7 @@ public final class AddressLine {
     int scope = 0;
     boolean noPrefixRoute = false;
     boolean tracked = true;
-    boolean unknownDevice = false;
+
     boolean disputed = false;
     Word option;
     while ((option = args.poll()) != null) {
@@ -101,7 +91,7 @@ public final class AddressLine {
             disputed = true;
           } else {
             device = value.text();
-            unknownDevice = InterfaceNames.missing(args.context(), value);
+            InterfaceNames.check(args.context(), value);
           }
         }
         case "label" -> {
@@ -151,7 +141,7 @@ public final class AddressLine {
         }
         case "track_group" -> {
           Word value = args.require("a track group");
-          trackGroup = value == null ? null : TrackGroups.named(config, args, value, fixed);
+          trackGroup = value == null ? null : TrackGroups.named(args, value, trackGroups);
         }
         case "noprefixroute" -> noPrefixRoute = true;
         case "no_track" -> tracked = false;
@@ -198,7 +188,6 @@ public final class AddressLine {
             preferred,
             trackGroup),
         word,
-        unknownDevice,
         disputed);
   }
 
@@ -226,7 +215,7 @@ public final class AddressLine {
               "leave it out");
       return null;
     }
-    Integer scope = SCOPES.get(word.text());
+    Integer scope = RouteNames.SCOPES.get(word.text());
     if (scope == null) {
       scope = args.context().environment().routeName("rt_scopes", word.text()).orElse(null);
     }

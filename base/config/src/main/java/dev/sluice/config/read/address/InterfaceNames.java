@@ -7,10 +7,10 @@ import dev.sluice.config.text.Word;
 public final class InterfaceNames {
   private InterfaceNames() {}
 
-  /** Whether an interface is missing; that is reported. */
-  public static boolean missing(Context context, Word name) {
+  /** Reports an interface that is missing. */
+  public static void check(Context context, Word name) {
     if (context.interfaceExists(name.text())) {
-      return false;
+      return;
     }
     context.missingInterfaces().add(name.text());
     if (context.interfacesMayCome()) {
@@ -22,7 +22,7 @@ public final class InterfaceNames {
               "there is no interface '" + name.text() + "' yet",
               "whatever needs it starts when it appears",
               "");
-      return true;
+      return;
     }
     context
         .diagnostics()
@@ -32,6 +32,5 @@ public final class InterfaceNames {
             "there is no interface '" + name.text() + "'",
             "",
             "'ip link' lists the interfaces; with dynamic_interfaces it may come later");
-    return true;
   }
 }

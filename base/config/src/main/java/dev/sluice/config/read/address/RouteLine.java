@@ -3,7 +3,6 @@ package dev.sluice.config.read.address;
 import dev.sluice.config.model.address.Prefix;
 import dev.sluice.config.model.address.RouteSpec;
 import dev.sluice.config.model.address.RouteSpec.NextHop;
-import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Types;
@@ -55,8 +54,8 @@ public final class RouteLine {
   private static final Pattern TIME = Pattern.compile("(\\d{1,6}(?:\\.\\d+)?)(?i:(m?s|m?secs?))");
 
   private final Args args;
-  private final ConfigurationBuilder config;
-  private final boolean fixed;
+
+  private final @Nullable Set<String> trackGroups;
   private String type = "unicast";
   private int family;
   private @Nullable Prefix destination;
@@ -78,27 +77,21 @@ public final class RouteLine {
   private String insertion = "prepend";
   private boolean tracked = true;
   private @Nullable String trackGroup;
-  boolean unknownDevice;
   private boolean broken;
 
-  private RouteLine(ConfigurationBuilder config, Args args, boolean fixed) {
-    this.config = config;
+  private RouteLine(Args args, @Nullable Set<String> trackGroups) {
+
     this.args = args;
-    this.fixed = fixed;
+    this.trackGroups = trackGroups;
   }
 
-  /** A route, and whether it names a device that does not exist. */
-  public record Parsed(@Nullable RouteSpec route, boolean unknownDevice) {}
-
   /**
-   * Reads one line.
+   * Reads one line; null when it is dropped, which is reported.
    *
-   * @param fixed a static route: track_group may stand there
+   * @param trackGroups those that a static route may name; null: it is not static
    */
-  public static Parsed read(ConfigurationBuilder config, Args args, boolean fixed) {
-    RouteLine line = new RouteLine(config, args, fixed);
-    RouteSpec route = line.parse();
-    return new Parsed(route, line.unknownDevice);
+  public static @Nullable RouteSpec read(Args args, @Nullable Set<String> trackGroups) {
+    return new RouteLine(args, trackGroups).parse();
   }
 
   private @Nullable RouteSpec parse() {
@@ -189,7 +182,7 @@ public final class RouteLine {
       case "no_track" -> tracked = false;
       case "track_group" -> {
         Word group = args.require("a track_group");
-        trackGroup = group == null ? null : TrackGroups.named(config, args, group, fixed);
+        trackGroup = group == null ? null : TrackGroups.named(args, group, trackGroups);
       }
       case "vrf" -> args.require("a VRF");
       case "to" -> {
@@ -368,7 +361,7 @@ public final class RouteLine {
     if (word == null) {
       return null;
     }
-    unknownDevice |= InterfaceNames.missing(args.context(), word);
+    InterfaceNames.check(args.context(), word);
     return word.text();
   }
 

@@ -7,6 +7,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Numbers that iproute2 has names for. */
 final class RouteNames {
+  /** The scopes the kernel has names for. */
+  static final Map<String, Integer> SCOPES =
+      Map.of("global", 0, "universe", 0, "nowhere", 255, "host", 254, "link", 253, "site", 200);
+
   private static final Map<String, Integer> TABLES =
       Map.of("default", 253, "main", 254, "local", 255);
   private static final Map<String, Integer> PROTOCOLS =
@@ -37,7 +41,7 @@ final class RouteNames {
   }
 
   static @Nullable Integer scope(Args args, Word word) {
-    return of(args, word, "rt_scopes", AddressLine.SCOPES, 255);
+    return of(args, word, "rt_scopes", SCOPES, 255);
   }
 
   static @Nullable Integer tos(Args args, Word word) {

@@ -3,18 +3,18 @@ package dev.sluice.config.read.address;
 import dev.sluice.config.model.address.Prefix;
 import dev.sluice.config.model.address.RuleSpec;
 import dev.sluice.config.model.address.RuleSpec.Action;
-import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.text.Word;
 import java.net.Inet6Address;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A line of virtual_rules or static_rules. */
 public final class RuleLine {
   private final Args args;
-  private final ConfigurationBuilder config;
-  private final boolean fixed;
+
+  private final @Nullable Set<String> trackGroups;
   private int family;
   private boolean not;
   private @Nullable Prefix from;
@@ -37,22 +37,17 @@ public final class RuleLine {
   private @Nullable String suppressGroup;
   private boolean tracked = true;
   private @Nullable String trackGroup;
-  private boolean unknownDevice;
   private boolean broken;
 
-  private RuleLine(ConfigurationBuilder config, Args args, boolean fixed) {
-    this.config = config;
+  private RuleLine(Args args, @Nullable Set<String> trackGroups) {
+
     this.args = args;
-    this.fixed = fixed;
+    this.trackGroups = trackGroups;
   }
 
-  /** A rule, and whether it names a device that does not exist. */
-  public record Parsed(@Nullable RuleSpec rule, boolean unknownDevice) {}
-
-  public static Parsed read(ConfigurationBuilder config, Args args, boolean fixed) {
-    RuleLine line = new RuleLine(config, args, fixed);
-    RuleSpec rule = line.parse();
-    return new Parsed(rule, line.unknownDevice);
+  /** Like {@link RouteLine#read}. */
+  public static @Nullable RuleSpec read(Args args, @Nullable Set<String> trackGroups) {
+    return new RuleLine(args, trackGroups).parse();
   }
 
   private @Nullable RuleSpec parse() {
@@ -75,7 +70,7 @@ public final class RuleLine {
     }
     long number;
     if (preference == null) {
-      number = config.nextPreference--;
+      number = args.context().nextRulePreference();
       args.diagnostics()
           .warning(
               args.line(),
@@ -151,7 +146,7 @@ public final class RuleLine {
       case "no_track" -> tracked = false;
       case "track_group" -> {
         Word group = args.require("a track_group");
-        trackGroup = group == null ? null : TrackGroups.named(config, args, group, fixed);
+        trackGroup = group == null ? null : TrackGroups.named(args, group, trackGroups);
       }
       default -> {
         broken = true;
@@ -269,7 +264,7 @@ public final class RuleLine {
     if (word == null) {
       return null;
     }
-    unknownDevice |= InterfaceNames.missing(args.context(), word);
+    InterfaceNames.check(args.context(), word);
     return word.text();
   }
 }

@@ -1,18 +1,22 @@
 package dev.sluice.config.read.address;
 
-import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.text.Word;
 import dev.sluice.linux.Suggestion;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** {@code track_group NAME} on a static line. */
 final class TrackGroups {
   private TrackGroups() {}
 
-  /** The group's name; null where it does not exist or may not stand here, which is reported. */
-  static @Nullable String named(ConfigurationBuilder config, Args args, Word word, boolean fixed) {
-    if (!fixed) {
+  /**
+   * The group's name; null where it does not exist or may not stand here, which is reported.
+   *
+   * @param groups those above a static line; null: the line is not static
+   */
+  static @Nullable String named(Args args, Word word, @Nullable Set<String> groups) {
+    if (groups == null) {
       args.diagnostics()
           .error(
               word.at(),
@@ -22,14 +26,14 @@ final class TrackGroups {
               "");
       return null;
     }
-    if (!config.trackGroups.containsKey(word.text())) {
+    if (!groups.contains(word.text())) {
       args.diagnostics()
           .error(
               word.at(),
               "unknown-tracker",
               args.context().thereIsNo("track_group", word.text(), " above this line"),
               "it is ignored",
-              Suggestion.inFile(word.text(), config.trackGroups.keySet())
+              Suggestion.inFile(word.text(), groups)
                   .map(near -> "did you mean '" + near + "'?")
                   .orElse("define it before the line that names it"));
       return null;

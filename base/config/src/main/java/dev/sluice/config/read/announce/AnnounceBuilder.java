@@ -8,11 +8,12 @@ import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
+import dev.sluice.config.table.BlockValues;
 import dev.sluice.config.table.Context;
+import dev.sluice.config.table.Setting;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.config.text.TextSpan;
@@ -30,43 +31,75 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** {@code announce} while it is read, its table, and its warnings. */
-public final class AnnounceBuilder {
-  private static final Block<AnnounceBuilder> TABLE = Block.named("announce");
-
+public final class AnnounceBuilder extends BlockValues {
   /** The room for a path in {@code sockaddr_un}, without its NUL. */
   private static final int LONGEST_SOCKET = 107;
 
-  private final TextSpan at;
+  public static final Block<AnnounceBuilder> TABLE = Block.named("announce");
+
+  static {
+    TABLE
+        .lines("virtual_ipaddress", "ADDRESS [backup]", AnnounceBuilder::address)
+        .since("sluice")
+        .meaning(
+            "The addresses. With backup, routers use this director only while no other one"
+                + " announces the address without it.");
+  }
+
+  private static final Setting<RoutingDaemon> ROUTING_DAEMON =
+      TABLE
+          .value(
+              "routing_daemon",
+              Types.oneOf(Map.of("bird", RoutingDaemon.BIRD, "frr", RoutingDaemon.FRR)))
+          .byDefault(RoutingDaemon.BIRD)
+          .absentIsError()
+          .since("sluice")
+          .meaning(
+              "The BGP or OSPF daemon; sluice announce-config prints its part of the"
+                  + " configuration.");
+
+  private static final Setting<String> CONTROL_SOCKET =
+      TABLE
+          .value("control_socket", Types.text("FILE", LONGEST_SOCKET))
+          .standard("/run/bird/bird.ctl, or /run/frr/bgpd.vty")
+          .absentIsError()
+          .since("sluice")
+          .meaning(
+              "Socket on which sluice asks the routing daemon what it exports; it sends no"
+                  + " commands.");
+
+  private static final Setting<Duration> HOLD_UP =
+      TABLE
+          .value("hold_up", Types.seconds("0", "3600"))
+          .byDefault(Duration.ofSeconds(3))
+          .absentIsError()
+          .since("sluice")
+          .meaning(
+              "Seconds for which forwarding and quorum must be stable before an address is"
+                  + " announced.");
+
+  private static final Setting<Integer> LEASE =
+      TABLE
+          .value("vip_lease", Types.integer(3, 3600))
+          .byDefault(10)
+          .absentIsError()
+          .since("sluice")
+          .meaning("Seconds after which the kernel removes the addresses of a dead daemon.");
+
+  private static final Setting<Boolean> QUORUM_OF =
+      TABLE
+          .value("quorum_of", Types.oneOf(Map.of("any", false, "all", true)))
+          .byDefault(false)
+          .absentIsError()
+          .since("sluice")
+          .meaning("Whether one service of an address must have its quorum, or all of them.");
+
   private final Map<InetAddress, Line> lines = new LinkedHashMap<>();
-  private RoutingDaemon daemon = RoutingDaemon.BIRD;
-  private @Nullable Path socket;
-  private Duration holdUp = Duration.ofSeconds(3);
-  private int lease = 10;
-  private boolean quorumOfAll;
 
   private record Line(Announce.Address address, TextSpan at) {}
 
-  private AnnounceBuilder(TextSpan at) {
-    this.at = at;
-  }
-
-  /** Adds the block to those of the outermost level; several of them count as one. */
-  public static void add(Block<ConfigurationBuilder> root) {
-    root.block(
-            "announce",
-            "",
-            TABLE,
-            (b, args) -> {
-              if (b.announce == null) {
-                b.announce = new AnnounceBuilder(args.at());
-              }
-              return b.announce;
-            },
-            (b, child, context) -> {})
-        .since("sluice")
-        .meaning(
-            "Virtual addresses that BIRD or FRR announces to the routers, so that several"
-                + " directors serve them at the same time.");
+  public AnnounceBuilder(TextSpan at) {
+    super(null, at);
   }
 
   public Set<InetAddress> addresses() {
@@ -91,11 +124,11 @@ public final class AnnounceBuilder {
             .map(Line::address)
             .map(a -> site != null && site.backup() ? new Announce.Address(a.address(), true) : a)
             .toList(),
-        daemon,
-        socket == null ? daemon.usualSocket() : socket,
-        holdUp,
-        lease,
-        quorumOfAll);
+        get(ROUTING_DAEMON),
+        has(CONTROL_SOCKET) ? Path.of(get(CONTROL_SOCKET)) : get(ROUTING_DAEMON).usualSocket(),
+        get(HOLD_UP),
+        get(LEASE),
+        get(QUORUM_OF));
   }
 
   /**
@@ -106,7 +139,7 @@ public final class AnnounceBuilder {
   public List<VirtualAddress> besideAnnounced(List<VirtualAddress> addresses) {
     return addresses.stream()
         .map(a ->
-            daemon == RoutingDaemon.FRR
+            get(ROUTING_DAEMON) == RoutingDaemon.FRR
                     && lines.containsKey(a.address())
                     && a.prefixLength() == Addresses.width(a.address())
                 ? a.withLowPriority()
@@ -221,56 +254,5 @@ public final class AnnounceBuilder {
         && !address.isMulticastAddress()
         && !address.isLoopbackAddress()
         && !address.isLinkLocalAddress();
-  }
-
-  static {
-    TABLE
-        .lines("virtual_ipaddress", "ADDRESS [backup]", _ -> {}, AnnounceBuilder::address)
-        .since("sluice")
-        .meaning(
-            "The addresses. With backup, routers use this director only while no other one"
-                + " announces the address without it.");
-    TABLE
-        .row(
-            "routing_daemon",
-            Types.oneOf(Map.of("bird", RoutingDaemon.BIRD, "frr", RoutingDaemon.FRR)),
-            (b, v) -> b.daemon = v)
-        .absentIsError()
-        .since("sluice")
-        .standard("bird")
-        .meaning(
-            "The BGP or OSPF daemon; sluice announce-config prints its part of the"
-                + " configuration.");
-    TABLE
-        .row("control_socket", Types.text("FILE", LONGEST_SOCKET), (b, v) -> b.socket = Path.of(v))
-        .absentIsError()
-        .since("sluice")
-        .standard("/run/bird/bird.ctl, or /run/frr/bgpd.vty")
-        .meaning(
-            "Socket on which sluice asks the routing daemon what it exports; it sends no"
-                + " commands.");
-    TABLE
-        .row("hold_up", Types.seconds("0", "3600"), (b, v) -> b.holdUp = v)
-        .absentIsError()
-        .since("sluice")
-        .standard("3")
-        .meaning(
-            "Seconds for which forwarding and quorum must be stable before an address is"
-                + " announced.");
-    TABLE
-        .row("vip_lease", Types.longInteger(3, 3600), (b, v) -> b.lease = v.intValue())
-        .absentIsError()
-        .since("sluice")
-        .standard("10")
-        .meaning("Seconds after which the kernel removes the addresses of a dead daemon.");
-    TABLE
-        .row(
-            "quorum_of",
-            Types.oneOf(Map.of("any", false, "all", true)),
-            (b, v) -> b.quorumOfAll = v)
-        .absentIsError()
-        .since("sluice")
-        .standard("any")
-        .meaning("Whether one service of an address must have its quorum, or all of them.");
   }
 }

@@ -1,48 +1,77 @@
 package dev.sluice.config.read.api;
 
 import dev.sluice.config.model.global.ApiSettings;
-import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Block;
+import dev.sluice.config.table.BlockValues;
 import dev.sluice.config.table.Context;
+import dev.sluice.config.table.Setting;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.linux.Addresses;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** A block {@code api} while it is read, and its table. */
-public final class ApiBuilder {
-  private static final Block<ApiBuilder> TABLE = Block.named("api");
+public final class ApiBuilder extends BlockValues {
+  public static final Block<ApiBuilder> TABLE = Block.named("api");
 
-  private final TextSpan at;
-  private final Map<EndpointType.Endpoint, TextSpan> listen = new LinkedHashMap<>();
-  private final List<String> names = new ArrayList<>();
-  private @Nullable String certificate;
-  private @Nullable String key;
-  private TextSpan certificateAt;
-  private boolean plain;
-  private boolean exporterMetrics;
+  private static final Setting<Listen> LISTEN =
+      TABLE
+          .value(
+              "listen",
+              new EndpointType(),
+              (_, endpoint, args) -> new Listen(endpoint, args.words().get(1).at()))
+          .absentIsError()
+          .since("sluice")
+          .meaning(
+              "Address to listen on; may be repeated. Outside loopback it requires TLS or"
+                  + " plain.");
 
-  private ApiBuilder(TextSpan at) {
-    this.at = at;
-    this.certificateAt = at;
-  }
+  private static final Setting<String> CERTIFICATE =
+      TABLE
+          .value("certificate", Types.text("FILE"))
+          .absentIsError()
+          .since("sluice")
+          .meaning(
+              "PEM file with the certificate and its intermediates, like certbot's"
+                  + " fullchain.pem. Reread when it changes.");
 
-  /** Adds the block to those of the outermost level. */
-  public static void add(Block<ConfigurationBuilder> root) {
-    root.block(
-            "api",
-            "",
-            TABLE,
-            (b, args) -> new ApiBuilder(args.at()),
-            (b, child, context) -> b.apis.add(child))
-        .since("sluice")
-        .meaning(
-            "Serves health, metrics and the JSON API over HTTP. There may be several"
-                + " blocks, each with its own certificate.");
+  private static final Setting<String> KEY =
+      TABLE
+          .value("key", Types.text("FILE"))
+          .standard("the file of certificate")
+          .absentIsError()
+          .since("sluice")
+          .meaning("PEM file with its key, as certbot's privkey.pem.");
+
+  private static final Setting<Boolean> PLAIN =
+      TABLE
+          .flag("plain")
+          .since("sluice")
+          .meaning("Serve only health and metrics without TLS outside loopback.");
+
+  private static final Setting<Boolean> EXPORTER_METRICS =
+      TABLE
+          .flag("exporter_metrics")
+          .since("sluice")
+          .meaning(
+              "Write the metrics also under the names of keepalived's exporters and of"
+                  + " node_exporter.");
+
+  private static final Setting<String> HOST_NAME =
+      TABLE
+          .value("name", Types.text("NAME"))
+          .standard("this machine's, and those of the certificate")
+          .absentIsError()
+          .since("sluice")
+          .meaning("A host name that clients may use instead of an address; may be repeated.");
+
+  private record Listen(EndpointType.Endpoint endpoint, TextSpan at) {}
+
+  public ApiBuilder(TextSpan at) {
+    super(null, at);
   }
 
   /** What all blocks say together; null: nothing. */
@@ -52,7 +81,9 @@ public final class ApiBuilder {
     return all.isEmpty() ? null : new ApiSettings(List.copyOf(all.values()));
   }
 
-  private void build(Map<EndpointType.Endpoint, ApiSettings.Listener> all, Context context) {
+  private void build(Map<EndpointType.Endpoint, ApiSettings.Listener> listeners, Context context) {
+    Map<EndpointType.Endpoint, TextSpan> listen = new LinkedHashMap<>();
+    all(LISTEN).forEach(line -> listen.putIfAbsent(line.endpoint(), line.at()));
     if (listen.isEmpty()) {
       context
           .diagnostics()
@@ -67,7 +98,13 @@ public final class ApiBuilder {
     listen.forEach((endpoint, where) -> {
       var listener =
           new ApiSettings.Listener(
-              endpoint.address(), endpoint.port(), certificate, key, plain, names, exporterMetrics);
+              endpoint.address(),
+              endpoint.port(),
+              find(CERTIFICATE),
+              find(KEY),
+              get(PLAIN),
+              all(HOST_NAME),
+              get(EXPORTER_METRICS));
       if (!listener.permitted()) {
         context
             .diagnostics()
@@ -80,7 +117,7 @@ public final class ApiBuilder {
                 "it is not opened",
                 "certificate FILE and key FILE; or plain, for health and metrics only");
       }
-      if (all.putIfAbsent(endpoint, listener) != null) {
+      if (listeners.putIfAbsent(endpoint, listener) != null) {
         context
             .diagnostics()
             .lint(
@@ -96,8 +133,8 @@ public final class ApiBuilder {
   }
 
   private void judgeFiles(Context context) {
-    if (certificate == null) {
-      if (key != null) {
+    if (!has(CERTIFICATE)) {
+      if (has(KEY)) {
         context
             .diagnostics()
             .lint(at, "no-certificate", "api has a key and no certificate", "", "certificate FILE");
@@ -106,17 +143,17 @@ public final class ApiBuilder {
     }
     context
         .environment()
-        .identityFault(certificate, key)
+        .identityFault(get(CERTIFICATE), find(KEY))
         .ifPresent(fault ->
             context
                 .diagnostics()
                 .lint(
-                    certificateAt,
+                    valueAt(CERTIFICATE),
                     "api-certificate",
                     fault,
                     "addresses outside loopback stay closed until this is fixed",
                     "fix the file, or its path"));
-    if (plain) {
+    if (get(PLAIN)) {
       context
           .diagnostics()
           .lint(
@@ -126,53 +163,5 @@ public final class ApiBuilder {
               "its addresses outside loopback speak TLS only",
               "a block api of its own for the addresses without TLS");
     }
-  }
-
-  static {
-    TABLE
-        .rowAt(
-            "listen",
-            new EndpointType(),
-            (b, v, a) -> b.listen.putIfAbsent(v, a.words().get(1).at()))
-        .absentIsError()
-        .since("sluice")
-        .meaning(
-            "Address to listen on; may be repeated. Outside loopback it requires TLS or"
-                + " plain.");
-    TABLE
-        .rowAt(
-            "certificate",
-            Types.text("FILE"),
-            (b, v, a) -> {
-              b.certificate = v;
-              b.certificateAt = a.words().get(1).at();
-            })
-        .absentIsError()
-        .since("sluice")
-        .meaning(
-            "PEM file with the certificate and its intermediates, like certbot's"
-                + " fullchain.pem. Reread when it changes.");
-    TABLE
-        .row("key", Types.text("FILE"), (b, v) -> b.key = v)
-        .absentIsError()
-        .since("sluice")
-        .standard("the file of certificate")
-        .meaning("PEM file with its key, as certbot's privkey.pem.");
-    TABLE
-        .flag("plain", b -> b.plain = true)
-        .since("sluice")
-        .meaning("Serve only health and metrics without TLS outside loopback.");
-    TABLE
-        .flag("exporter_metrics", b -> b.exporterMetrics = true)
-        .since("sluice")
-        .meaning(
-            "Write the metrics also under the names of keepalived's exporters and of"
-                + " node_exporter.");
-    TABLE
-        .row("name", Types.text("NAME"), (b, v) -> b.names.add(v))
-        .absentIsError()
-        .since("sluice")
-        .standard("this machine's, and those of the certificate")
-        .meaning("A host name that clients may use instead of an address; may be repeated.");
   }
 }

@@ -129,7 +129,8 @@ public final class CheckerCompletion {
       c.reportMissing("url", context);
       return null;
     }
-    return HttpCheckKeywords.build(c, connection(c, target), pace, certificate, diagnostics);
+    List<Checker.Url> urls = HttpCheckKeywords.urls(c, diagnostics);
+    return HttpCheckKeywords.build(c, urls, connection(c, target), pace, certificate);
   }
 
   private List<Checker.Connection> hosts(CheckerBuilder c, CheckTarget target) {

@@ -99,16 +99,20 @@ final class HttpCheckKeywords {
     return rows;
   }
 
-  static Checker build(
-      CheckerBuilder c,
-      Checker.Connection connection,
-      Checker.Pace pace,
-      @Nullable ClientCertificate certificate,
-      Diagnostics diagnostics) {
+  static List<Checker.Url> urls(CheckerBuilder c, Diagnostics diagnostics) {
     List<Checker.Url> urls = new ArrayList<>();
     for (CheckerBuilder url : c.parts()) {
       urls.add(UrlKeywords.build(url, c.get(TLS_COMPLIANT), diagnostics));
     }
+    return urls;
+  }
+
+  static Checker build(
+      CheckerBuilder c,
+      List<Checker.Url> urls,
+      Checker.Connection connection,
+      Checker.Pace pace,
+      @Nullable ClientCertificate certificate) {
     Checker.Tls tls =
         c.kind == CheckKind.SSL
             ? new Checker.Tls(

@@ -4,31 +4,45 @@ import dev.sluice.config.model.check.ClientCertificate;
 import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.pem.SslProblem;
 import dev.sluice.config.table.Block;
+import dev.sluice.config.table.BlockValues;
 import dev.sluice.config.table.Context;
+import dev.sluice.config.table.Setting;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.text.Diagnostics.Effect;
 import dev.sluice.config.text.TextSpan;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** {@code SSL} while it is read, and its table. */
-public final class SslBuilder {
+public final class SslBuilder extends BlockValues {
   public static final Block<SslBuilder> TABLE = Block.named("SSL");
 
-  private final TextSpan at;
-  private final Map<String, TextSpan> files = new HashMap<>();
-  private @Nullable String password;
-  private @Nullable String authority;
-  private @Nullable String certificate;
-  private @Nullable String key;
+  private static final Setting<String> PASSWORD =
+      TABLE
+          .value("password", Types.text("PASSWORD"))
+          .secret(Secrecy.VALUE)
+          .meaning("Password of the key.");
+
+  private static final Setting<String> CA =
+      TABLE.value("ca", Types.text("FILE")).meaning("CA certificates, for verify.");
+
+  private static final Setting<String> CERTIFICATE =
+      TABLE
+          .value("certificate", Types.text("FILE"))
+          .meaning("The client certificate and its intermediates.");
+
+  private static final Setting<String> KEY =
+      TABLE
+          .value("key", Types.text("FILE"))
+          .standard("the file of certificate")
+          .meaning("Its key.");
 
   public SslBuilder(TextSpan at) {
-    this.at = at;
+    super(null, at);
   }
 
   public ClientCertificate build(Context context) {
-    var built = new ClientCertificate(password, authority, certificate, key);
+    var built = new ClientCertificate(find(PASSWORD), find(CA), find(CERTIFICATE), find(KEY));
     for (SslProblem p : context.environment().problems(built)) {
       // keepalived finds out when it begins to check, and then ends all of its checks.
       context
@@ -37,7 +51,7 @@ public final class SslBuilder {
               p.severity(),
               Effect.NONE,
               p.code(),
-              files.getOrDefault(p.file(), at),
+              lineOf(p.file()),
               p.message(),
               p.consequence(),
               p.remedy());
@@ -45,38 +59,12 @@ public final class SslBuilder {
     return built;
   }
 
-  static {
-    TABLE
-        .row("password", Types.text("PASSWORD"), (b, v) -> b.password = v)
-        .secret(Secrecy.VALUE)
-        .meaning("Password of the key.");
-    TABLE
-        .rowAt(
-            "ca",
-            Types.text("FILE"),
-            (b, v, a) -> {
-              b.authority = v;
-              b.files.put(v, a.words().get(1).at());
-            })
-        .meaning("CA certificates, for verify.");
-    TABLE
-        .rowAt(
-            "certificate",
-            Types.text("FILE"),
-            (b, v, a) -> {
-              b.certificate = v;
-              b.files.put(v, a.words().get(1).at());
-            })
-        .meaning("The client certificate and its intermediates.");
-    TABLE
-        .rowAt(
-            "key",
-            Types.text("FILE"),
-            (b, v, a) -> {
-              b.key = v;
-              b.files.putIfAbsent(v, a.words().get(1).at());
-            })
-        .standard("the file of certificate")
-        .meaning("Its key.");
+  private @Nullable TextSpan lineOf(String file) {
+    for (Setting<String> row : List.of(CERTIFICATE, CA, KEY)) {
+      if (file.equals(find(row))) {
+        return valueAt(row);
+      }
+    }
+    return at;
   }
 }

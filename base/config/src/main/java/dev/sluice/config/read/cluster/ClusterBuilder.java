@@ -5,15 +5,12 @@ import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.global.Cluster.Director;
 import dev.sluice.config.model.service.Site;
-import dev.sluice.config.read.ConfigurationBuilder;
-import dev.sluice.config.read.service.ConnectionSyncBuilder;
-import dev.sluice.config.read.service.SiteDefaults;
-import dev.sluice.config.read.track.ProgramBuilder;
-import dev.sluice.config.read.vrrp.InstanceDefaults;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
+import dev.sluice.config.table.BlockValues;
 import dev.sluice.config.table.Context;
+import dev.sluice.config.table.Setting;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.config.text.TextSpan;
@@ -29,52 +26,49 @@ import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** {@code cluster} while it is read, and its table. */
-public final class ClusterBuilder {
-  private static final Block<ClusterBuilder> TABLE = Block.named("cluster");
-  private static final String NO_START = "the daemon does not start";
+public final class ClusterBuilder extends BlockValues {
+  static final Block<ClusterBuilder> TABLE = Block.named("cluster");
+
+  static {
+    TABLE
+        .action(
+            "director",
+            Types.samples(
+                Types.text("NAME ADDRESS [site SITE]"),
+                List.of("lb1 192.0.2.11", "lb1 2001:db8::11", "lb1 192.0.2.11 site north"),
+                List.of("lb1", "lb1 x", "-x 192.0.2.11", "lb1 224.0.0.18", "lb1 fe80::1")),
+            ClusterBuilder::director)
+        .absentIsError()
+        .since("sluice")
+        .meaning(
+            "A machine and its own address; one line each, the preferred master first. @NAME lines apply only there. Directors elect within their site, and @SITE applies a line or a block to one site.");
+  }
+
+  static final Setting<Path> CLUSTER_KEY =
+      TABLE
+          .value("key", Types.file())
+          .byDefault(Cluster.DEFAULT_KEY)
+          .absentIsError()
+          .since("sluice")
+          .meaning("The key of connection sync, the same on every director.");
+
+  static final String NO_START = "the daemon does not start";
   private static final String EXAMPLE = "director lb1 192.0.2.11";
   private static final int FIRST_PRIORITY = 150;
   private static final int PRIORITY_STEP = 10;
 
-  private final TextSpan at;
-  private final List<Director> directors = new ArrayList<>();
-  private Path key = Cluster.DEFAULT_KEY;
-  private TextSpan keyAt;
-  private boolean faulty;
-  private @Nullable Director self;
-  private @Nullable Member member;
-  private @Nullable String site;
+  final List<Director> directors = new ArrayList<>();
 
-  private ClusterBuilder(TextSpan at) {
-    this.at = at;
-    this.keyAt = at;
-  }
+  boolean faulty;
+  @Nullable Director self;
+  @Nullable Member member;
+  @Nullable String site;
 
-  public static void add(Block<ConfigurationBuilder> root) {
-    root.block("cluster", "", TABLE, ClusterBuilder::open, (_, b, context) -> b.close(context))
-        .since("sluice")
-        .meaning(
-            "Names the directors that share this file, and changes the defaults of instances and"
-                + " services. sluice check --expand shows the result.");
-  }
-
-  private static @Nullable ClusterBuilder open(ConfigurationBuilder config, Args args) {
-    if (config.cluster != null) {
-      args.diagnostics()
-          .refused(
-              args.at(),
-              "cluster",
-              "this is a second cluster block",
-              NO_START,
-              "list all directors in one block");
-      return null;
-    }
-    config.cluster = new ClusterBuilder(args.at());
-    return config.cluster;
+  ClusterBuilder(TextSpan at) {
+    super(null, at);
   }
 
   private void director(String name, Args args) {
@@ -166,7 +160,7 @@ public final class ClusterBuilder {
     args.diagnostics().refused(where, "cluster", message, NO_START, remedy);
   }
 
-  private void close(Context context) {
+  void close(Context context) {
     if (!faulty && (directors.isEmpty() || context.hasFailed(this, "director"))) {
       faulty = true;
       context
@@ -207,7 +201,7 @@ public final class ClusterBuilder {
   }
 
   private Member member(Director director, @Nullable String interfaceName) {
-    List<Director> election = new Cluster(key, directors, director).election();
+    List<Director> election = new Cluster(get(CLUSTER_KEY), directors, director).election();
     int step = election.size() <= FIRST_PRIORITY / PRIORITY_STEP ? PRIORITY_STEP : 1;
     return new Member(
         director.address(),
@@ -252,68 +246,5 @@ public final class ClusterBuilder {
 
   private static String list(List<Director> directors) {
     return directors.stream().map(Director::toString).collect(Collectors.joining(", "));
-  }
-
-  /** Fills in what the instances, the site and {@code connection_sync} leave open. */
-  public Cluster expand(ConfigurationBuilder config, Context context) {
-    if (member == null) {
-      return new Cluster(key, directors, null);
-    }
-    var instances = new InstanceDefaults(member, config, context);
-    config.instances.values().forEach(instances::apply);
-    for (ProgramBuilder program : config.programs.values()) {
-      program.defaultAddress(member.address(), context);
-    }
-    Path usedKey =
-        ConnectionSyncBuilder.applyDefaults(config, member, directors, key, keyAt, context);
-    if (site != null) {
-      SiteDefaults.expand(config, site, directors, at, context);
-    }
-    var cluster = new Cluster(usedKey, directors, self);
-    List<String> names = Stream.concat(cluster.names().stream(), cluster.sites().stream()).toList();
-    context
-        .reader()
-        .id()
-        .mentioned()
-        .forEach((id, where) -> {
-          if (!faulty && !names.contains(id)) {
-            context
-                .diagnostics()
-                .error(
-                    where,
-                    "unknown-director",
-                    "there is no director " + (site == null ? "'" : "or site '") + id + "'",
-                    "no machine matches it, whatever its host name",
-                    "use one of " + String.join(", ", names));
-          }
-        });
-    return cluster;
-  }
-
-  static {
-    TABLE
-        .rowAt(
-            "director",
-            Types.samples(
-                Types.text("NAME ADDRESS [site SITE]"),
-                List.of("lb1 192.0.2.11", "lb1 2001:db8::11", "lb1 192.0.2.11 site north"),
-                List.of("lb1", "lb1 x", "-x 192.0.2.11", "lb1 224.0.0.18", "lb1 fe80::1")),
-            ClusterBuilder::director)
-        .absentIsError()
-        .since("sluice")
-        .meaning(
-            "A machine and its own address; one line each, the preferred master first. @NAME lines apply only there. Directors elect within their site, and @SITE applies a line or a block to one site.");
-    TABLE
-        .rowAt(
-            "key",
-            Types.text("FILE"),
-            (b, v, a) -> {
-              b.key = Path.of(v);
-              b.keyAt = a.words().get(1).at();
-            })
-        .absentIsError()
-        .since("sluice")
-        .standard(Cluster.DEFAULT_KEY.toString())
-        .meaning("The key of connection sync, the same on every director.");
   }
 }

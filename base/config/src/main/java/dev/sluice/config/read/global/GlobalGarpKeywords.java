@@ -17,30 +17,30 @@ public final class GlobalGarpKeywords {
 
   static final Block<Values> ROWS = Block.part();
 
-  private static final Setting<Duration> VRRP_GARP_MASTER_DELAY =
+  public static final Setting<Duration> VRRP_GARP_MASTER_DELAY =
       ROWS.value("vrrp_garp_master_delay", Types.seconds())
           .byDefault(Duration.ofSeconds(5))
           .meaning("Seconds until the second burst of gratuitous ARP; 0: none.");
 
-  private static final Setting<Integer> VRRP_GARP_MASTER_REPEAT =
+  public static final Setting<Integer> VRRP_GARP_MASTER_REPEAT =
       ROWS.value("vrrp_garp_master_repeat", PACKETS).byDefault(5).meaning("Packets per burst.");
 
-  private static final Setting<Duration> VRRP_GARP_MASTER_REFRESH =
+  public static final Setting<Duration> VRRP_GARP_MASTER_REFRESH =
       ROWS.value("vrrp_garp_master_refresh", Types.secondsUpToAYear("0"))
           .byDefault(Duration.ZERO)
           .meaning("Seconds between refreshing bursts; 0: none.");
 
-  private static final Setting<Integer> VRRP_GARP_MASTER_REFRESH_REPEAT =
+  public static final Setting<Integer> VRRP_GARP_MASTER_REFRESH_REPEAT =
       ROWS.value("vrrp_garp_master_refresh_repeat", PACKETS)
           .byDefault(1)
           .meaning("Packets of a refreshing burst.");
 
-  private static final Setting<Duration> VRRP_GARP_LOWER_PRIO_DELAY =
+  public static final Setting<Duration> VRRP_GARP_LOWER_PRIO_DELAY =
       ROWS.value("vrrp_garp_lower_prio_delay", Types.seconds())
           .inherits(VRRP_GARP_MASTER_DELAY)
           .meaning("Second burst after an advert of lower priority.");
 
-  private static final Setting<Integer> VRRP_GARP_LOWER_PRIO_REPEAT =
+  public static final Setting<Integer> VRRP_GARP_LOWER_PRIO_REPEAT =
       ROWS.value("vrrp_garp_lower_prio_repeat", Types.integer(0, Integer.MAX_VALUE))
           .inherits(VRRP_GARP_MASTER_REPEAT)
           .meaning("Packets at once after an advert of lower priority.");

@@ -202,7 +202,7 @@ public final class Scripts {
    * looked at once a load, so that both give the same answer.
    */
   public boolean disabled(ScriptBuilder script) {
-    return script.command != null && !look(script, script.command).finding().usable();
+    return !look(script, script.command()).finding().usable();
   }
 
   /**
@@ -238,7 +238,7 @@ public final class Scripts {
           "vrrp_script " + script.name + " fails each time; without a weight that is a FAULT");
     }
     return finding.usable()
-        ? new Script(command.command(), script.user != null ? script.user : command.user())
+        ? new Script(command.command(), script.user() != null ? script.user() : command.user())
         : null;
   }
 
@@ -310,7 +310,7 @@ public final class Scripts {
   }
 
   private Look look(ScriptBuilder script, ScriptCommand command) {
-    return looks.computeIfAbsent(script, s -> look(command, s.user));
+    return looks.computeIfAbsent(script, s -> look(command, s.user()));
   }
 
   private Look look(ScriptCommand command, @Nullable ScriptUser owner) {

@@ -6,12 +6,13 @@ import dev.sluice.config.model.global.Cluster.Director;
 import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
-import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.address.LinkLocalLint;
 import dev.sluice.config.read.cluster.Member;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
+import dev.sluice.config.table.BlockValues;
 import dev.sluice.config.table.Context;
+import dev.sluice.config.table.Setting;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.linux.Addresses;
@@ -20,66 +21,97 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** {@code connection_sync} while it is read, and its table. */
-public final class ConnectionSyncBuilder {
-  static final Block<ConnectionSyncBuilder> TABLE = Block.named("connection_sync");
+public final class ConnectionSyncBuilder extends BlockValues {
+  public static final Block<ConnectionSyncBuilder> TABLE = Block.named("connection_sync");
 
-  final TextSpan at;
-  private @Nullable Path key;
-  private TextSpan keyAt;
-  private TextSpan peerAt;
-  private final Set<InetAddress> peers = new LinkedHashSet<>();
-  private int port = 8849;
-  private @Nullable Boolean shareChanges;
-  private Duration wait = Duration.ofSeconds(10);
+  private static final Setting<Path> KEY =
+      TABLE
+          .value("key", Types.file())
+          .absentIsError()
+          .since("sluice")
+          .meaning(
+              "The key that all directors of the cluster share, made by sluice sync-key. Required.");
 
-  ConnectionSyncBuilder(TextSpan at) {
-    this.at = at;
-    this.keyAt = at;
-    this.peerAt = at;
+  private static final Setting<InetAddress> PEER =
+      TABLE
+          .value(
+              "peer",
+              Types.samples(
+                  Types.address(),
+                  List.of("192.0.2.11", "2001:db8::11"),
+                  List.of("224.0.0.18", "x")),
+              ConnectionSyncBuilder::peer)
+          .standard("each unicast_peer of the VRRP instances")
+          .absentIsError()
+          .since("sluice")
+          .meaning(
+              "Another director; may be repeated. These lines replace the directors of a cluster block, so list those too.");
+
+  private static final Setting<Integer> PORT =
+      TABLE
+          .value("port", Types.integer(1, 65535))
+          .byDefault(8849)
+          .absentIsError()
+          .since("sluice")
+          .meaning(
+              "The port for TCP, and for the UDP records of new connections; the same on every director.");
+
+  private static final Setting<Duration> SYNC_WAIT =
+      TABLE
+          .value("sync_wait", Types.seconds("0", "3600"))
+          .byDefault(Duration.ofSeconds(10))
+          .absentIsError()
+          .since("sluice")
+          .meaning(
+              "Longest wait for the peers' connections and for a recheck of dead servers,"
+                  + " before preempting a MASTER or announcing an address, and after a split brain. While a serving peer's connections keep arriving, the wait to preempt or announce starts again.");
+
+  private static final Setting<Boolean> SHARE_CHANGES =
+      TABLE
+          .value("share_changes", Types.optionalBool())
+          .byDefault(false)
+          .standard("")
+          .absentIsError()
+          .since("sluice")
+          .meaning(
+              "Runtime overrides, such as drain and set, apply on all directors that have this line.");
+
+  public ConnectionSyncBuilder(TextSpan at) {
+    super(null, at);
   }
 
-  /** Adds or completes the block for a cluster, and returns the key that applies. */
-  public static Path applyDefaults(
-      ConfigurationBuilder config,
-      Member member,
-      List<Director> directors,
-      Path key,
-      TextSpan keyAt,
-      Context context) {
-    if (config.connectionSync == null) {
-      if (member.others().isEmpty()) {
-        return key;
-      }
-      config.connectionSync = new ConnectionSyncBuilder(member.at());
-      context.reader().expanded().addBlock(config.connectionSync, TABLE.name());
+  /** Completes the block for a cluster, and returns the key that applies. */
+  public Path applyDefaults(
+      Member member, List<Director> directors, Path key, TextSpan keyAt, Context context) {
+    if (!has(KEY) && context.useDefault(this, KEY.name(), "\"" + key + "\"")) {
+      set(KEY, key, keyAt);
     }
-    ConnectionSyncBuilder b = config.connectionSync;
-    if (b.key == null && context.useDefault(b, "key", "\"" + key + "\"")) {
-      b.key = key;
-      b.keyAt = keyAt;
-    }
-    if (b.peers.isEmpty()) {
+    if (has(PEER)) {
+      lintOmitted(directors, member, context);
+    } else {
       for (InetAddress peer : member.others()) {
-        if (context.useDefault(b, "peer", Addresses.text(peer))) {
-          b.peers.add(peer);
+        if (context.useDefault(this, PEER.name(), PEER.text(peer))) {
+          set(PEER, peer);
         }
       }
-    } else {
-      b.lintOmitted(directors, member, context);
     }
-    if (b.shareChanges == null && context.useDefault(b, "share_changes", "on")) {
-      b.shareChanges = true;
-    }
-    return b.key == null ? key : b.key;
+    context.useDefault(this, SHARE_CHANGES, true);
+    return get(KEY, key);
+  }
+
+  private TextSpan peerAt() {
+    return Objects.requireNonNullElse(valueAt(PEER), at);
   }
 
   /** A peer on another link of this machine may be a director's second address. */
   private void lintOmitted(List<Director> directors, Member member, Context context) {
+    List<InetAddress> peers = all(PEER);
     boolean ownNetwork =
         context.environment().ownAddresses().stream()
             .filter(own -> !own.isOnLink(member.address()))
@@ -103,14 +135,15 @@ public final class ConnectionSyncBuilder {
                 .map(d -> "peer " + Addresses.text(d.address()))
                 .collect(Collectors.joining(", "));
     if (ownNetwork) {
-      context.diagnostics().info(peerAt, "omitted-sync-peer", message, consequence, remedy);
+      context.diagnostics().info(peerAt(), "omitted-sync-peer", message, consequence, remedy);
     } else {
-      context.diagnostics().lint(peerAt, "omitted-sync-peer", message, consequence, remedy);
+      context.diagnostics().lint(peerAt(), "omitted-sync-peer", message, consequence, remedy);
     }
   }
 
   /** What it says; null, with a warning, when it says too little to begin. */
   public @Nullable ConnectionSync build(List<VrrpInstance> instances, Context context) {
+    Path key = find(KEY);
     if (key == null) {
       context
           .diagnostics()
@@ -124,7 +157,7 @@ public final class ConnectionSyncBuilder {
       return null;
     }
     judgeFile(key, context);
-    Set<InetAddress> others = new LinkedHashSet<>(peers);
+    Set<InetAddress> others = new LinkedHashSet<>(all(PEER));
     if (others.isEmpty()) {
       for (VrrpInstance instance : instances) {
         instance.transport().unicastPeers().stream().map(UnicastPeer::address).forEach(others::add);
@@ -146,7 +179,7 @@ public final class ConnectionSyncBuilder {
       context
           .diagnostics()
           .lint(
-              peerAt,
+              peerAt(),
               "own-sync-peer",
               "connection_sync has no peer but this machine: "
                   + Addresses.text(others.iterator().next()),
@@ -154,7 +187,7 @@ public final class ConnectionSyncBuilder {
               "peer ADDRESS, for each of the other directors");
     }
     return new ConnectionSync(
-        key, List.copyOf(others), port, wait, Boolean.TRUE.equals(shareChanges));
+        key, List.copyOf(others), get(PORT), get(SYNC_WAIT), get(SHARE_CHANGES));
   }
 
   private void judgeFile(Path file, Context context) {
@@ -164,7 +197,7 @@ public final class ConnectionSyncBuilder {
       context
           .diagnostics()
           .lint(
-              keyAt,
+              valueAt(KEY),
               "no-sync-key",
               facts.exists() ? file + " is not a file" : "there is no key file " + file,
               "no connection is shared",
@@ -173,7 +206,7 @@ public final class ConnectionSyncBuilder {
       context
           .diagnostics()
           .lint(
-              keyAt,
+              valueAt(KEY),
               "open-sync-key",
               "every user of this machine may read the key " + file,
               "anybody who has it can take part in the exchange of connections",
@@ -181,64 +214,16 @@ public final class ConnectionSyncBuilder {
     }
   }
 
-  private static void peer(ConnectionSyncBuilder b, InetAddress address, Args args) {
+  private @Nullable InetAddress peer(InetAddress address, Args args) {
     if (address.isAnyLocalAddress() || address.isMulticastAddress()) {
       args.invalid(
           args.words().get(1),
           "not-a-host",
           Addresses.text(address) + " is not the address of one machine",
           "the address of another director");
-      return;
+      return null;
     }
     LinkLocalLint.lint(args.diagnostics(), args.words().get(1).at(), "peer", address);
-    b.peers.add(address);
-    b.peerAt = args.words().get(1).at();
-  }
-
-  static {
-    TABLE
-        .rowAt(
-            "key",
-            Types.text("FILE"),
-            (b, v, a) -> {
-              b.key = Path.of(v);
-              b.keyAt = a.words().get(1).at();
-            })
-        .absentIsError()
-        .since("sluice")
-        .meaning(
-            "The key that all directors of the cluster share, made by sluice sync-key. Required.");
-    TABLE
-        .rowAt(
-            "peer",
-            Types.samples(
-                Types.address(), List.of("192.0.2.11", "2001:db8::11"), List.of("224.0.0.18", "x")),
-            ConnectionSyncBuilder::peer)
-        .absentIsError()
-        .since("sluice")
-        .standard("each unicast_peer of the VRRP instances")
-        .meaning(
-            "Another director; may be repeated. These lines replace the directors of a cluster block, so list those too.");
-    TABLE
-        .row("port", Types.longInteger(1, 65535), (b, v) -> b.port = v.intValue())
-        .absentIsError()
-        .since("sluice")
-        .standard("8849")
-        .meaning(
-            "The port for TCP, and for the UDP records of new connections; the same on every director.");
-    TABLE
-        .row("sync_wait", Types.seconds("0", "3600"), (b, v) -> b.wait = v)
-        .absentIsError()
-        .since("sluice")
-        .standard("10")
-        .meaning(
-            "Longest wait for the peers' connections and for a recheck of dead servers,"
-                + " before preempting a MASTER or announcing an address, and after a split brain. While a serving peer's connections keep arriving, the wait to preempt or announce starts again.");
-    TABLE
-        .row("share_changes", Types.optionalBool(), (b, v) -> b.shareChanges = v)
-        .absentIsError()
-        .since("sluice")
-        .meaning(
-            "Runtime overrides, such as drain and set, apply on all directors that have this line.");
+    return address;
   }
 }

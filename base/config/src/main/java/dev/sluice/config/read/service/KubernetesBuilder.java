@@ -7,11 +7,12 @@ import dev.sluice.config.model.service.Kubernetes.Pool;
 import dev.sluice.config.model.service.Kubernetes.Range;
 import dev.sluice.config.model.service.MarkMatch;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
+import dev.sluice.config.table.BlockValues;
 import dev.sluice.config.table.Context;
+import dev.sluice.config.table.Setting;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.table.ValueType;
 import dev.sluice.config.text.TextSpan;
@@ -29,62 +30,119 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** {@code kubernetes} while it is read, its table, and its errors. */
-public final class KubernetesBuilder {
-  private static final Block<KubernetesBuilder> TABLE = Block.named("kubernetes");
+public final class KubernetesBuilder extends BlockValues {
+  public static final Block<KubernetesBuilder> TABLE = Block.named("kubernetes");
+
+  private static final Setting<Word> KUBECONFIG =
+      TABLE
+          .value("kubeconfig", Types.word("FILE"))
+          .absentIsError()
+          .since("sluice")
+          .meaning(
+              "The API server and the account, in kubectl's format; the file's current context applies.");
+
+  private static final Setting<Word> CARRIED_BY =
+      TABLE
+          .value("carried_by", Types.word("INSTANCE|announce"))
+          .absentIsError()
+          .since("sluice")
+          .meaning(
+              "The vrrp_instance that holds the addresses of Services, or the block announce.");
+
+  private static final Setting<Pool> POOL =
+      TABLE
+          .value("pool", new PoolLine(), KubernetesBuilder::distinctPool)
+          .absentIsError()
+          .since("sluice")
+          .meaning(
+              "Addresses for Services; may be repeated. With on_request only for Services that ask for them, with namespaces only for Services in those. They go on the named interface, else on that of their subnet.");
+
+  private static final Setting<String> LOAD_BALANCER_CLASS =
+      TABLE
+          .value("load_balancer_class", Types.text("NAME"))
+          .byDefault("sluice.dev/lb")
+          .absentIsError()
+          .since("sluice")
+          .meaning("Services with this loadBalancerClass are served.");
+
+  private static final Setting<Boolean> ALSO_WITHOUT_CLASS =
+      TABLE
+          .value("also_without_class", Types.optionalBool())
+          .byDefault(false)
+          .standard("")
+          .since("sluice")
+          .meaning("Services without a loadBalancerClass are served, too.");
+
+  private static final Setting<Method> METHOD =
+      TABLE
+          .value(
+              "method",
+              Types.oneOf(
+                  Map.of(
+                      "direct", Method.DIRECT, "nodeport", Method.NODEPORT, "pods", Method.PODS)))
+          .byDefault(Method.DIRECT)
+          .absentIsError()
+          .since("sluice")
+          .meaning(
+              "Direct routing to nodes, full NAT to node ports, or full NAT to pods, unless an annotation says otherwise.");
+
+  private static final Setting<String> SCHEDULER =
+      TABLE
+          .value("lb_algo", Types.oneOf(Types.themselves(VirtualServer.Scheduling.SCHEDULERS)))
+          .byDefault("wrr")
+          .absentIsError()
+          .since("sluice")
+          .meaning("The scheduler, unless an annotation says otherwise.");
+
+  private static final Setting<List<Net>> POD_NETWORK =
+      TABLE
+          .value("pod_network", new Networks())
+          .absentIsError()
+          .since("sluice")
+          .meaning(
+              "The method pods forwards only to addresses in these networks; may be repeated.");
+
+  private static final Setting<List<InetAddress>> SOURCE_ADDRESS =
+      TABLE
+          .value("local_address", new LocalAddresses())
+          .standard("as in a virtual_server")
+          .absentIsError()
+          .since("sluice")
+          .meaning("The addresses of this machine from which full NAT sends; may be repeated.");
+
+  private static final Setting<Duration> CHECK_INTERVAL =
+      TABLE
+          .value("delay_loop", Types.seconds("0.1", "3600"))
+          .byDefault(Duration.ofSeconds(2))
+          .absentIsError()
+          .since("sluice")
+          .meaning("Seconds between two health checks of a node or pod.");
+
+  private static final Setting<Integer> NODE_CHECK_PORT =
+      TABLE
+          .value("node_check_port", Types.integer(0, 65535))
+          .byDefault(10256)
+          .absentIsError()
+          .since("sluice")
+          .meaning(
+              "The port of kube-proxy's /healthz, checked with externalTrafficPolicy Cluster; 0: a node's Ready condition decides.");
+
   private static final String ANNOUNCE = "announce";
 
-  final TextSpan at;
-  private final List<Pool> pools = new ArrayList<>();
-  private final List<Net> podNetworks = new ArrayList<>();
-  private final List<InetAddress> localAddresses = new ArrayList<>();
-  private @Nullable Word kubeconfig;
-  private @Nullable Word carrier;
-  private String loadBalancerClass = "sluice.dev/lb";
-  private boolean alsoWithoutClass;
-  private Method method = Method.DIRECT;
-  private String scheduler = "wrr";
-  private Duration delayLoop = Duration.ofSeconds(2);
-  private int nodeCheckPort = 10256;
-
-  private KubernetesBuilder(TextSpan at) {
-    this.at = at;
-  }
-
-  /** Adds the block to those of the outermost level. */
-  public static void add(Block<ConfigurationBuilder> root) {
-    root.block(
-            "kubernetes",
-            "",
-            TABLE,
-            KubernetesBuilder::open,
-            (b, child, context) -> b.kubernetes = child)
-        .since("sluice")
-        .meaning(
-            "Gives the Services of type LoadBalancer of a Kubernetes cluster addresses, and serves them.");
-  }
-
-  private static @Nullable KubernetesBuilder open(ConfigurationBuilder config, Args args) {
-    if (config.kubernetes == null) {
-      return new KubernetesBuilder(args.at());
-    }
-    args.diagnostics()
-        .error(
-            args.at(),
-            "second-cluster",
-            "there is a block kubernetes already",
-            "this one is skipped",
-            "a daemon serves one cluster");
-    return null;
+  public KubernetesBuilder(TextSpan at) {
+    super(null, at);
   }
 
   /** Whether the block {@code announce} is to carry the addresses. */
   public boolean announces() {
-    return carrier != null && carrier.text().equals(ANNOUNCE);
+    return has(CARRIED_BY) && get(CARRIED_BY).text().equals(ANNOUNCE);
   }
 
   /** What it says; null, with an error, if something is missing. */
-  public @Nullable Kubernetes build(
-      ConfigurationBuilder config, Set<String> instances, Context context) {
+  public @Nullable Kubernetes build(boolean hasAnnounce, Set<String> instances, Context context) {
+    Word kubeconfig = find(KUBECONFIG);
+    Word carrier = find(CARRIED_BY);
+    List<Pool> pools = all(POOL);
     if (kubeconfig == null) {
       return leftOut(
           context,
@@ -106,7 +164,7 @@ public final class KubernetesBuilder {
           "kubernetes" + context.hasNo(this, "carried_by"),
           "carried_by INSTANCE, or carried_by announce");
     }
-    if (announces() && config.announce == null) {
+    if (announces() && !hasAnnounce) {
       return leftOut(
           context, carrier.at(), "there is no block announce", "add one; it may be empty");
     }
@@ -119,7 +177,7 @@ public final class KubernetesBuilder {
               .map(near -> "did you mean '" + near + "'?")
               .orElse("carried_by INSTANCE, or carried_by announce"));
     }
-    if (method == Method.PODS && podNetworks.isEmpty()) {
+    if (get(METHOD) == Method.PODS && !has(POD_NETWORK)) {
       return leftOut(
           context,
           at,
@@ -157,14 +215,14 @@ public final class KubernetesBuilder {
         file,
         announces() ? null : carrier.text(),
         pools,
-        loadBalancerClass,
-        alsoWithoutClass,
-        method,
-        scheduler,
-        podNetworks,
-        localAddresses,
-        delayLoop,
-        nodeCheckPort);
+        get(LOAD_BALANCER_CLASS),
+        get(ALSO_WITHOUT_CLASS),
+        get(METHOD),
+        get(SCHEDULER),
+        concat(POD_NETWORK),
+        concat(SOURCE_ADDRESS),
+        get(CHECK_INTERVAL),
+        get(NODE_CHECK_PORT));
   }
 
   private static @Nullable Kubernetes leftOut(
@@ -175,8 +233,8 @@ public final class KubernetesBuilder {
     return null;
   }
 
-  private void addPool(Pool pool, Args args) {
-    for (Pool other : pools) {
+  private @Nullable Pool distinctPool(Pool pool, Args args) {
+    for (Pool other : all(POOL)) {
       boolean overlaps =
           pool.ranges().stream().anyMatch(r -> other.contains(r.first()))
               || other.ranges().stream().anyMatch(r -> pool.contains(r.first()));
@@ -188,10 +246,10 @@ public final class KubernetesBuilder {
                 ? "pool " + pool.name() + " overlaps pool " + other.name()
                 : "there is a pool " + pool.name() + " already",
             "write each pool once, with all its ranges on one line");
-        return;
+        return null;
       }
     }
-    pools.add(pool);
+    return pool;
   }
 
   /** A pool is read as a whole: with a part missing, Services would lose their addresses. */
@@ -325,85 +383,5 @@ public final class KubernetesBuilder {
           "a 192.0.2.128/26 namespaces team-*",
           "192.0.2.0/24 192.0.3.0/24");
     }
-  }
-
-  static {
-    TABLE
-        .rowAt("kubeconfig", Types.text("FILE"), (b, v, a) -> b.kubeconfig = a.words().get(1))
-        .absentIsError()
-        .since("sluice")
-        .meaning(
-            "The API server and the account, in kubectl's format; the file's current context applies.");
-    TABLE
-        .rowAt(
-            "carried_by",
-            Types.text("INSTANCE|announce"),
-            (b, v, a) -> b.carrier = a.words().get(1))
-        .absentIsError()
-        .since("sluice")
-        .meaning("The vrrp_instance that holds the addresses of Services, or the block announce.");
-    TABLE
-        .rowAt("pool", new PoolLine(), (b, v, a) -> b.addPool(v, a))
-        .absentIsError()
-        .since("sluice")
-        .meaning(
-            "Addresses for Services; may be repeated. With on_request only for Services that ask for them, with namespaces only for Services in those. They go on the named interface, else on that of their subnet.");
-    TABLE
-        .row("load_balancer_class", Types.text("NAME"), (b, v) -> b.loadBalancerClass = v)
-        .absentIsError()
-        .since("sluice")
-        .standard("sluice.dev/lb")
-        .meaning("Services with this loadBalancerClass are served.");
-    TABLE
-        .row("also_without_class", Types.optionalBool(), (b, v) -> b.alsoWithoutClass = v)
-        .since("sluice")
-        .meaning("Services without a loadBalancerClass are served, too.");
-    TABLE
-        .row(
-            "method",
-            Types.oneOf(
-                Map.of("direct", Method.DIRECT, "nodeport", Method.NODEPORT, "pods", Method.PODS)),
-            (b, v) -> b.method = v)
-        .absentIsError()
-        .since("sluice")
-        .standard("direct")
-        .meaning(
-            "Direct routing to nodes, full NAT to node ports, or full NAT to pods, unless an annotation says otherwise.");
-    TABLE
-        .row(
-            "lb_algo",
-            Types.oneOf(Types.themselves(VirtualServer.Scheduling.SCHEDULERS)),
-            (b, v) -> b.scheduler = v)
-        .absentIsError()
-        .since("sluice")
-        .standard("wrr")
-        .meaning("The scheduler, unless an annotation says otherwise.");
-    TABLE
-        .row("pod_network", new Networks(), (b, v) -> b.podNetworks.addAll(v))
-        .absentIsError()
-        .since("sluice")
-        .meaning("The method pods forwards only to addresses in these networks; may be repeated.");
-    TABLE
-        .row("local_address", new LocalAddresses(), (b, v) -> b.localAddresses.addAll(v))
-        .absentIsError()
-        .since("sluice")
-        .standard("as in a virtual_server")
-        .meaning("The addresses of this machine from which full NAT sends; may be repeated.");
-    TABLE
-        .row("delay_loop", Types.seconds("0.1", "3600"), (b, v) -> b.delayLoop = v)
-        .absentIsError()
-        .since("sluice")
-        .standard("2")
-        .meaning("Seconds between two health checks of a node or pod.");
-    TABLE
-        .row(
-            "node_check_port",
-            Types.longInteger(0, 65535),
-            (b, v) -> b.nodeCheckPort = v.intValue())
-        .absentIsError()
-        .since("sluice")
-        .standard("10256")
-        .meaning(
-            "The port of kube-proxy's /healthz, checked with externalTrafficPolicy Cluster; 0: a node's Ready condition decides.");
   }
 }

@@ -1,11 +1,11 @@
 package dev.sluice.config.read.service;
 
 import dev.sluice.config.model.address.VirtualAddress;
-import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.text.Word;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 
 /**
@@ -50,9 +50,10 @@ public final class LocalAddressGroup {
   }
 
   /** The addresses that are always there, also by these groups: DPVS puts them on the device. */
-  public static List<VirtualAddress> placed(ConfigurationBuilder config) {
-    List<VirtualAddress> all = new ArrayList<>(config.staticAddresses);
-    for (LocalAddressGroup group : config.localAddressGroups.values()) {
+  public static List<VirtualAddress> placed(
+      List<VirtualAddress> statics, Collection<LocalAddressGroup> groups) {
+    List<VirtualAddress> all = new ArrayList<>(statics);
+    for (LocalAddressGroup group : groups) {
       for (VirtualAddress address : group.placed) {
         if (all.stream().noneMatch(a -> a.address().equals(address.address()))) {
           all.add(address);

@@ -43,7 +43,8 @@ final class RealServerCompletion {
     this.scripts = scripts;
     this.machine = context.environment();
     this.checkers =
-        new CheckerCompletion(config.trackFiles, config.bfds, config.certificate, context, scripts);
+        new CheckerCompletion(
+            config.trackers.files, config.trackers.bfds, config.certificate, context, scripts);
   }
 
   /** What tells the real servers of a service apart. */
@@ -178,9 +179,11 @@ final class RealServerCompletion {
     InetAddress vip =
         b.head instanceof VirtualServerBuilder.Head.Address head ? head.address() : null;
     int checked = port;
-    if (b.head instanceof VirtualServerBuilder.Head.Group(String name)
-        && config.serverGroups.get(name) instanceof ServiceGroupBuilder group
-        && group.entries.getFirst() instanceof VirtualServerGroup.Entry.Range first) {
+    ServiceGroupBuilder group =
+        b.head instanceof VirtualServerBuilder.Head.Group(String name)
+            ? config.serverGroups.get(name)
+            : null;
+    if (group != null && group.entries.getFirst() instanceof VirtualServerGroup.Entry.Range first) {
       vip = first.first();
       checked = port == 0 ? first.port() : port;
     }

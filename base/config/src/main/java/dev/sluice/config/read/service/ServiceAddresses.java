@@ -5,10 +5,10 @@ import static dev.sluice.config.read.service.ServiceKeywords.IP_FAMILY;
 
 import dev.sluice.config.model.service.VirtualServerGroup;
 import dev.sluice.config.model.service.VirtualServerGroup.Entry;
-import dev.sluice.config.read.ConfigurationBuilder;
 import java.net.Inet4Address;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,14 +25,14 @@ record ServiceAddresses(List<Entry.Range> ranges, boolean marks, boolean ipv4) {
     ranges = List.copyOf(ranges);
   }
 
-  static ServiceAddresses of(ConfigurationBuilder config, VirtualServerBuilder b) {
+  static ServiceAddresses of(VirtualServerBuilder b, Map<String, ServiceGroupBuilder> groups) {
     boolean ipv4 = ipv4(b);
     return switch (b.head) {
       case VirtualServerBuilder.Head.Address(var address, int port) ->
           new ServiceAddresses(List.of(new Entry.Range(address, address, port)), false, ipv4);
       case VirtualServerBuilder.Head.Mark _ -> new ServiceAddresses(List.of(), true, ipv4);
       case VirtualServerBuilder.Head.Group(String name) -> {
-        ServiceGroupBuilder group = config.serverGroups.get(name);
+        ServiceGroupBuilder group = groups.get(name);
         yield group == null
             ? new ServiceAddresses(List.of(), false, ipv4)
             : of(group.build(), ipv4);

@@ -16,7 +16,7 @@ public final class ServiceBlocks {
   private ServiceBlocks() {}
 
   public static void add(Block<ConfigurationBuilder> root) {
-    root.lines("lvs_settings", "NAME VALUE", b -> {}, LvsSettings::line)
+    root.lines("lvs_settings", "NAME VALUE", LvsSettings::line)
         .since("sluice")
         .meaning(LvsSettings.MEANING);
     root.block(

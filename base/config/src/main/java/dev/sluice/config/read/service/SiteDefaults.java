@@ -1,6 +1,5 @@
 package dev.sluice.config.read.service;
 
-import static dev.sluice.config.read.global.GlobalLvsKeywords.LVS_PLANE;
 import static dev.sluice.config.read.service.PoolKeywords.SORRY_SERVER;
 import static dev.sluice.config.read.service.PoolKeywords.SORRY_SERVER_LVS_METHOD;
 import static dev.sluice.config.read.service.RealServerKeywords.LVS_METHOD;
@@ -12,23 +11,14 @@ import static dev.sluice.config.read.service.ServiceKeywords.PROTOCOL;
 
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
-import dev.sluice.config.model.forwarding.PlaneWish;
 import dev.sluice.config.model.forwarding.Protocol;
-import dev.sluice.config.model.global.Cluster.Director;
-import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.MarkMatch;
 import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.service.VirtualServerGroup.Entry.Range;
-import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Context;
-import dev.sluice.config.text.ExpandedText;
-import dev.sluice.config.text.TextSpan;
 import java.net.InetAddress;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -48,72 +38,6 @@ public record SiteDefaults(
     @Nullable String overlap,
     Set<InetAddress> announced,
     boolean ipvs) {
-
-  /** With these, a director accepts the connections that routers move to it. */
-  private static final List<String> ANNOUNCED_SETTINGS = List.of("sloppy_tcp", "schedule_icmp");
-
-  /**
-   * Gives the configuration the {@code site} block and the settings of one director.
-   *
-   * @param at the {@code cluster} block
-   */
-  public static void expand(
-      ConfigurationBuilder config,
-      String site,
-      List<Director> directors,
-      TextSpan at,
-      Context context) {
-    ExpandedText text = context.reader().expanded();
-    Map<String, List<Net>> written = new HashMap<>();
-    config.clusterSites.forEach((name, block) -> {
-      written.put(name, block.networks());
-      if (!name.equals(site)) {
-        text.omitBlock(block);
-      }
-    });
-    SiteBuilder block = config.clusterSites.get(site);
-    if (block == null) {
-      block = new SiteBuilder(site, at);
-      text.addBlock(block, "site " + site);
-    }
-    var networks = new SiteNetworks(directors, written);
-    boolean isWritten = !block.networks().isEmpty();
-    if (!isWritten) {
-      block.useNetworks(networks.of(site), context);
-    }
-    List<String> otherSites =
-        directors.stream()
-            .map(d -> Objects.requireNonNull(d.site()))
-            .filter(name -> !name.equals(site))
-            .distinct()
-            .toList();
-    Set<InetAddress> announced = config.announce == null ? Set.of() : config.announce.addresses();
-    config.siteDefaults =
-        new SiteDefaults(
-            block.applyTo(config),
-            isWritten || otherSites.isEmpty(),
-            otherSites.stream().flatMap(name -> networks.of(name).stream()).toList(),
-            networks.overlap(),
-            announced,
-            config.global.get(LVS_PLANE) == PlaneWish.IPVS);
-    if (!announced.isEmpty()) {
-      addSettings(config, text);
-    }
-  }
-
-  private static void addSettings(ConfigurationBuilder config, ExpandedText text) {
-    List<String> missing =
-        ANNOUNCED_SETTINGS.stream()
-            .filter(name -> config.lvsSettings.stream().noneMatch(s -> s.name().equals(name)))
-            .toList();
-    if (!missing.isEmpty()) {
-      text.addBlock(config.lvsSettings, "lvs_settings");
-    }
-    for (String name : missing) {
-      config.lvsSettings.add(new LvsSetting(name, 1));
-      text.addDefault(config.lvsSettings, name + " 1");
-    }
-  }
 
   /** Completes a service whose protocol is known. */
   void apply(VirtualServerBuilder b, ServiceAddresses front, Context context) {

@@ -41,7 +41,7 @@ final class SynProxies {
   private static final class When implements ValueType<SynProxy> {
     private static final ValueType<SynProxy> WORD =
         Types.oneOf(Map.of("off", SynProxy.OFF, "on", SynProxy.ON, "auto", SynProxy.auto(1000)));
-    private static final ValueType<Long> RATE = Types.longInteger(1, Integer.MAX_VALUE);
+    private static final ValueType<Integer> RATE = Types.integer(1, Integer.MAX_VALUE);
 
     @Override
     public String syntax() {
@@ -51,8 +51,8 @@ final class SynProxies {
     @Override
     public @Nullable SynProxy read(Args args) {
       SynProxy when = WORD.read(args);
-      Long rate = when != null && when.above() > 0 && args.hasNext() ? RATE.read(args) : null;
-      return rate == null ? when : SynProxy.auto(rate.intValue());
+      Integer rate = when != null && when.above() > 0 && args.hasNext() ? RATE.read(args) : null;
+      return rate == null ? when : SynProxy.auto(rate);
     }
 
     @Override

@@ -195,7 +195,7 @@ public final class VirtualServerCompletion {
   }
 
   private @Nullable VirtualServer virtualServer(VirtualServerBuilder b) {
-    ServiceAddresses front = ServiceAddresses.of(config, b);
+    ServiceAddresses front = ServiceAddresses.of(b, config.serverGroups);
     ServiceDefaults.apply(b, front, config, context);
     if (!b.has(PROTOCOL) && front.addresses()) {
       diagnostics.error(

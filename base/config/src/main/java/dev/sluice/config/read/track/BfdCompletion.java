@@ -1,10 +1,15 @@
 package dev.sluice.config.read.track;
 
+import static dev.sluice.config.read.track.BfdBuilder.MULTIHOP;
+import static dev.sluice.config.read.track.BfdBuilder.NEIGHBOR_IP;
+import static dev.sluice.config.read.track.BfdBuilder.SOURCE_IP;
+
 import dev.sluice.config.model.track.BfdInstance;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.linux.Addresses;
 import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -17,8 +22,10 @@ public final class BfdCompletion {
   public static List<BfdInstance> instances(ConfigurationBuilder config, Diagnostics diagnostics) {
     List<BfdInstance> result = new ArrayList<>();
     Map<String, String> sessions = new HashMap<>();
-    for (BfdBuilder b : config.bfds.values()) {
-      if (b.neighbour == null) {
+    for (BfdBuilder b : config.trackers.bfds.values()) {
+      InetAddress neighbour = b.find(NEIGHBOR_IP);
+      InetAddress source = b.find(SOURCE_IP);
+      if (neighbour == null) {
         diagnostics.error(
             b.at,
             "no-neighbour",
@@ -27,23 +34,22 @@ public final class BfdCompletion {
             "neighbor_ip ADDRESS");
         continue;
       }
-      if (b.source != null
-          && b.source instanceof Inet4Address != b.neighbour instanceof Inet4Address) {
+      if (source != null && source instanceof Inet4Address != neighbour instanceof Inet4Address) {
         diagnostics.error(
-            b.sourceAt,
+            b.endAt(SOURCE_IP),
             "address-family",
             "source_ip is not of the family of neighbor_ip",
             "bfd_instance " + b.name + " is left out",
             "");
         continue;
       }
-      if (!b.authentication.valid(b.name, diagnostics)) {
+      if (!BfdAuthenticationKeywords.valid(b, diagnostics)) {
         continue;
       }
       // Both kinds may run between the same two (RFC 5883 4): each has its own port.
       String other =
           sessions.putIfAbsent(
-              Addresses.text(b.neighbour) + " " + b.source + " " + b.multihop, b.name);
+              Addresses.text(neighbour) + " " + source + " " + b.get(MULTIHOP), b.name);
       if (other != null) {
         diagnostics.error(
             b.at,
@@ -53,7 +59,7 @@ public final class BfdCompletion {
             "");
         continue;
       }
-      BfdInstance instance = b.build(b.neighbour);
+      BfdInstance instance = b.build();
       trust(instance, b, diagnostics);
       result.add(instance);
     }

@@ -10,48 +10,64 @@ import dev.sluice.config.model.track.TrackProgram;
 import dev.sluice.config.model.track.Tracking;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
-import dev.sluice.config.read.BlockNames;
-import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.check.AutomaticChecks;
 import dev.sluice.config.read.check.CheckTarget;
 import dev.sluice.config.read.check.CheckerBuilder;
 import dev.sluice.config.read.check.CheckerCompletion;
 import dev.sluice.config.read.check.CheckerTables;
-import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
-import dev.sluice.config.table.BlockValues;
 import dev.sluice.config.table.Context;
+import dev.sluice.config.table.Setting;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.table.Values;
 import dev.sluice.config.text.TextSpan;
-import dev.sluice.config.text.Word;
-import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
+import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
-import java.util.SequencedSet;
+import java.util.Set;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** {@code vrrp_track_program} while it is read, and its table. */
-public final class ProgramBuilder extends BlockValues {
+public final class ProgramBuilder extends TrackerBuilder {
   /** The block's keyword. */
   public static final String KEYWORD = "vrrp_track_program";
 
-  private static final Block<ProgramBuilder> TABLE = Block.named(KEYWORD);
+  static final Block<ProgramBuilder> TABLE = Block.named(KEYWORD);
+
+  static final Setting<List<Integer>> PORTS =
+      TABLE
+          .value("port", Types.integers(1, 65535))
+          .since("sluice")
+          .meaning(
+              "Its ports, one or more. Required. If the block has no check, each gets a TCP_CHECK"
+                  + " with any_answer; written checks connect to the first.");
+
+  private static final Setting<InetAddress> PROGRAM_ADDRESS =
+      TABLE
+          .value("address", Types.address())
+          .standard("the director's in a cluster, else 127.0.0.1")
+          .since("sluice")
+          .meaning("The address that its checks connect to.");
+
+  private static final Setting<Types.Weight> WEIGHT =
+      TABLE
+          .value("weight", Types.weight(253))
+          .byDefault(new Types.Weight(-100, false))
+          .since("sluice")
+          .meaning(
+              "Added to the priority while it is up (positive) or down (negative); 0: a FAULT.");
+
+  static {
+    CheckerTables.ofProgram(TABLE, (b, check) -> b.checks.add(check));
+  }
+
   private static final InetAddress LOOPBACK = InetAddress.ofLiteral("127.0.0.1");
-  private static final int WEIGHT = -100;
 
-  private final SequencedSet<Integer> ports = new LinkedHashSet<>();
   private final List<CheckerBuilder> checks = new ArrayList<>();
-  private @Nullable InetAddress address;
-  Types.Weight weight = new Types.Weight(WEIGHT, false);
-  boolean used;
 
-  private ProgramBuilder(Values global, String name, TextSpan at) {
+  ProgramBuilder(Values global, String name, TextSpan at) {
     super(global, name, at);
     // What its checks inherit.
     set(DELAY_LOOP, Duration.ofSeconds(1));
@@ -60,57 +76,34 @@ public final class ProgramBuilder extends BlockValues {
     set(WARMUP, Duration.ZERO);
   }
 
-  /** Adds the block to the outermost level. */
-  public static void add(Block<ConfigurationBuilder> root) {
-    root.block(KEYWORD, "NAME", TABLE, ProgramBuilder::open, (b, child, c) -> child.close(b, c))
-        .since("sluice")
-        .meaning(
-            "A program on this machine, such as nginx, whose health checks change priorities.");
-  }
-
-  private static @Nullable ProgramBuilder open(ConfigurationBuilder config, Args args) {
-    Word name = BlockNames.claim(config.programs.keySet(), args, KEYWORD);
-    return name == null ? null : new ProgramBuilder(config.global, name.text(), name.at());
-  }
-
-  private void ports(Long first, Args args) {
-    ports.add(first.intValue());
-    for (Word word : args.rest()) {
-      Long port = Types.integer(args, word, 1, 65535);
-      if (port != null) {
-        ports.add(port.intValue());
-      }
-    }
-  }
-
-  private void close(ConfigurationBuilder config, Context context) {
-    if (ports.isEmpty()) {
-      BlockNames.leftOut(context, this, at, KEYWORD + " " + name, "port");
-    } else {
-      config.programs.put(name, this);
-    }
+  @Override
+  Types.Weight weight() {
+    return get(WEIGHT);
   }
 
   /** In a cluster: a program that listens on loopback alone serves no client. */
   public void defaultAddress(InetAddress director, Context context) {
-    if (address == null && context.useDefault(this, "address", Addresses.text(director))) {
-      address = director;
-    }
+    context.useDefault(this, PROGRAM_ADDRESS, director);
   }
 
-  /** The programs that something tracks. */
+  /**
+   * The programs that something tracks.
+   *
+   * @param askedTooEarly as in {@link DefinedTrackers}
+   */
   public static List<TrackProgram> build(
-      ConfigurationBuilder config,
+      Collection<ProgramBuilder> programs,
+      Set<String> askedTooEarly,
       List<VrrpInstance> instances,
       List<VrrpSyncGroup> groups,
       CheckerCompletion completion,
       Context context) {
     List<TrackProgram> all = new ArrayList<>();
-    for (ProgramBuilder b : config.programs.values()) {
+    for (ProgramBuilder b : programs) {
       List<VrrpInstance> tracking =
           instances.stream().filter(instance -> b.moves(instance, groups)).toList();
       if (!b.used) {
-        b.reportUnused(config, context);
+        b.reportUnused(askedTooEarly, context);
       } else if (!tracking.isEmpty()) {
         all.add(new TrackProgram(b.name, b.checks(tracking, completion, context)));
       }
@@ -136,7 +129,8 @@ public final class ProgramBuilder extends BlockValues {
             .flatMap(addresses -> addresses.stream().map(vip -> vip.address()))
             .distinct()
             .toList();
-    InetAddress to = Objects.requireNonNullElse(address, LOOPBACK);
+    InetAddress to = get(PROGRAM_ADDRESS, LOOPBACK);
+    List<Integer> ports = concat(PORTS).stream().distinct().toList();
     var target = CheckTarget.ofProgram(to, ports.getFirst(), virtual);
     List<Checker> written = completion.complete(checks, target).checkers();
     if (!written.isEmpty()) {
@@ -147,8 +141,8 @@ public final class ProgramBuilder extends BlockValues {
     return completion.complete(automatic, target).checkers();
   }
 
-  private void reportUnused(ConfigurationBuilder config, Context context) {
-    boolean late = config.askedTooEarly.contains(KEYWORD + " " + name);
+  private void reportUnused(Set<String> askedTooEarly, Context context) {
+    boolean late = askedTooEarly.contains(KEYWORD + " " + name);
     context
         .diagnostics()
         .lint(
@@ -161,25 +155,5 @@ public final class ProgramBuilder extends BlockValues {
             late
                 ? "move it above that block"
                 : "add 'track_program { " + name + " }' to a vrrp_instance");
-  }
-
-  static {
-    TABLE
-        .rowAt("port", Types.longInteger(1, 65535), ProgramBuilder::ports)
-        .since("sluice")
-        .meaning(
-            "Its ports, one or more. Required. If the block has no check, each gets a TCP_CHECK"
-                + " with any_answer; written checks connect to the first.");
-    TABLE
-        .row("address", Types.address(), (b, v) -> b.address = v)
-        .since("sluice")
-        .standard("the director's in a cluster, else 127.0.0.1")
-        .meaning("The address that its checks connect to.");
-    TABLE
-        .row("weight", Types.weight(253), (b, v) -> b.weight = v)
-        .since("sluice")
-        .standard(String.valueOf(WEIGHT))
-        .meaning("Added to the priority while it is up (positive) or down (negative); 0: a FAULT.");
-    CheckerTables.ofProgram(TABLE, (b, check) -> b.checks.add(check));
   }
 }

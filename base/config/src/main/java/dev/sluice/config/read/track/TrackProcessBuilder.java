@@ -1,46 +1,112 @@
 package dev.sluice.config.read.track;
 
 import dev.sluice.config.model.track.TrackProcess;
+import dev.sluice.config.table.Block;
+import dev.sluice.config.table.Setting;
+import dev.sluice.config.table.Types;
 import dev.sluice.config.text.TextSpan;
 import java.time.Duration;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Map;
 
-/** {@code vrrp_track_process} while it is read. */
-public final class TrackProcessBuilder {
-  final String name;
-  final TextSpan at;
-  List<String> command = List.of();
-  TrackProcess.@Nullable Match match;
-  boolean fullCommand;
-  int weight;
-  boolean reverse;
-  int quorum = 1;
-  int quorumMax = Integer.MAX_VALUE;
-  Duration terminateDelay = Duration.ZERO;
-  Duration forkDelay = Duration.ZERO;
-  boolean used;
+/** {@code vrrp_track_process} while it is read, and its table. */
+public final class TrackProcessBuilder extends TrackerBuilder {
+  static final Block<TrackProcessBuilder> TABLE = Block.named("vrrp_track_process");
+
+  static final Setting<List<String>> PROCESS =
+      TABLE
+          .value("process", Types.process())
+          .meaning("Name, or path, and the parameters that the process must have. Required.");
+
+  private static final Setting<TrackProcess.Match> PARAM_MATCH =
+      TABLE
+          .value(
+              "param_match",
+              Types.optional(
+                  Types.oneOf(
+                      Map.of(
+                          "initial",
+                          TrackProcess.Match.INITIAL,
+                          "partial",
+                          TrackProcess.Match.PARTIAL)),
+                  TrackProcess.Match.EXACT))
+          .standard("exact, when parameters are given,")
+          .meaning(
+              "partial: the process may have further parameters; initial: the last one may"
+                  + " also be longer. Without a value: exactly these parameters, or none.");
+
+  private static final Setting<Boolean> FULL_COMMAND =
+      TABLE
+          .flag("full_command")
+          .meaning("Compare the whole command, not the process's short name.");
+
+  private static final Setting<Types.Weight> WEIGHT =
+      TABLE
+          .value("weight", Types.weight(254))
+          .byDefault(new Types.Weight(0, false))
+          .meaning("Added to the priority; 0: a FAULT.");
+
+  private static final Setting<Integer> QUORUM_MIN =
+      TABLE
+          .value("quorum", Types.integer(1, 65535))
+          .byDefault(1)
+          .meaning("The minimum number of processes.");
+
+  private static final Setting<Integer> QUORUM_MAX =
+      TABLE
+          .value("quorum_max", Types.integer(0, 65535))
+          .byDefault(Integer.MAX_VALUE)
+          .standard("unlimited")
+          .meaning("The maximum number of processes.");
+
+  static {
+    TABLE
+        .value("delay", Types.seconds("0.000001", "3600"), (b, delay, _) -> b.setBothDelays(delay))
+        .byDefault(Duration.ZERO)
+        .meaning("Seconds before a change takes effect.");
+  }
+
+  private static final Setting<Duration> TERMINATE_DELAY =
+      TABLE
+          .value("terminate_delay", Types.seconds("0.000001", "3600"))
+          .byDefault(Duration.ZERO)
+          .meaning("Seconds before a process exit takes effect.");
+
+  private static final Setting<Duration> FORK_DELAY =
+      TABLE
+          .value("fork_delay", Types.seconds("0.000001", "3600"))
+          .byDefault(Duration.ZERO)
+          .meaning("Seconds before a process start takes effect.");
 
   TrackProcessBuilder(String name, TextSpan at) {
-    this.name = name;
-    this.at = at;
+    super(null, name, at);
+  }
+
+  @Override
+  Types.Weight weight() {
+    return get(WEIGHT);
   }
 
   public TrackProcess build() {
-    TrackProcess.Match matching =
-        match != null
-            ? match
-            : command.size() > 1 ? TrackProcess.Match.EXACT : TrackProcess.Match.NONE;
+    List<String> command = get(PROCESS);
+    TrackProcess.Match usual =
+        command.size() > 1 ? TrackProcess.Match.EXACT : TrackProcess.Match.NONE;
     return new TrackProcess(
         name,
         command,
-        matching,
-        fullCommand,
-        weight,
-        reverse,
-        quorum,
-        quorumMax,
-        terminateDelay,
-        forkDelay);
+        get(PARAM_MATCH, usual),
+        get(FULL_COMMAND),
+        weight().value(),
+        weight().reverse(),
+        get(QUORUM_MIN),
+        get(QUORUM_MAX),
+        get(TERMINATE_DELAY),
+        get(FORK_DELAY));
+  }
+
+  private Duration setBothDelays(Duration delay) {
+    set(TERMINATE_DELAY, delay);
+    set(FORK_DELAY, delay);
+    return delay;
   }
 }

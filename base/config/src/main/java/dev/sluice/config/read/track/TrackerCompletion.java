@@ -1,5 +1,8 @@
 package dev.sluice.config.read.track;
 
+import static dev.sluice.config.read.vrrp.SyncGroupKeywords.MEMBERS;
+import static dev.sluice.config.read.vrrp.SyncGroupKeywords.SYNC_GROUP_TRACKING_WEIGHT;
+
 import dev.sluice.config.model.track.TrackedInterface;
 import dev.sluice.config.model.track.TrackedObject;
 import dev.sluice.config.model.track.TrackedScript;
@@ -16,8 +19,8 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The trackers of instances and groups, their weights resolved. */
@@ -35,7 +38,7 @@ public final class TrackerCompletion {
     this.diagnostics = context.diagnostics();
     this.scripts = scripts;
     for (SyncGroupBuilder group : config.syncGroups) {
-      for (Word member : group.members) {
+      for (Word member : group.concat(MEMBERS)) {
         groupOf.putIfAbsent(member.text(), group);
       }
     }
@@ -78,7 +81,7 @@ public final class TrackerCompletion {
 
   public Rule ruleFor(String instance, int priority) {
     SyncGroupBuilder group = groupOf.get(instance);
-    if (group != null && !group.trackingWeight) {
+    if (group != null && !group.get(SYNC_GROUP_TRACKING_WEIGHT)) {
       return Rule.MEMBER;
     }
     return priority == 255 ? Rule.OWNER : Rule.COUNT;
@@ -120,11 +123,11 @@ public final class TrackerCompletion {
   public List<TrackedScript> scripts(Trackers trackers, Rule rule) {
     List<TrackedScript> result = new ArrayList<>();
     for (Trackers.Tracked tracked : trackers.scripts) {
-      ScriptBuilder script = config.scripts.get(tracked.name());
+      ScriptBuilder script = config.trackers.scripts.get(tracked.name());
       if (script == null) {
         continue;
       }
-      Weight own = new Weight(script.weight, script.reverse);
+      Weight own = script.weight();
       Weight weight =
           weight(tracked, tracked.weight() == null ? own : tracked.weight(), rule, Kind.SCRIPT);
       if (weight != null) {
@@ -143,48 +146,19 @@ public final class TrackerCompletion {
   }
 
   public List<TrackedObject> files(Trackers trackers, Rule rule) {
-    return objects(
-        trackers.files,
-        rule,
-        Kind.FILE,
-        name -> {
-          TrackFileBuilder file = config.trackFiles.get(name);
-          return file == null ? NONE : new Weight(file.weight, file.reverse);
-        });
+    return objects(trackers.files, rule, Kind.FILE, config.trackers.files);
   }
 
   public List<TrackedObject> processes(Trackers trackers, Rule rule) {
-    return objects(
-        trackers.processes,
-        rule,
-        Kind.PROCESS,
-        name -> {
-          TrackProcessBuilder process = config.trackProcesses.get(name);
-          return process == null ? NONE : new Weight(process.weight, process.reverse);
-        });
+    return objects(trackers.processes, rule, Kind.PROCESS, config.trackers.processes);
   }
 
   public List<TrackedObject> programs(Trackers trackers, Rule rule) {
-    return objects(
-        trackers.programs,
-        rule,
-        Kind.PROGRAM,
-        name -> {
-          ProgramBuilder program = config.programs.get(name);
-          return program == null ? NONE : program.weight;
-        });
+    return objects(trackers.programs, rule, Kind.PROGRAM, config.trackers.programs);
   }
 
   public List<TrackedObject> bfds(Trackers trackers, Rule rule) {
-    List<TrackedObject> sessions =
-        objects(
-            trackers.bfds,
-            rule,
-            Kind.BFD,
-            name -> {
-              BfdBuilder bfd = config.bfds.get(name);
-              return bfd == null ? NONE : new Weight(bfd.weight, bfd.reverse);
-            });
+    List<TrackedObject> sessions = objects(trackers.bfds, rule, Kind.BFD, config.trackers.bfds);
     return sessions.stream()
         .map(s ->
             new TrackedObject(s.name(), s.weight(), s.reverse(), trackers.fused.contains(s.name())))
@@ -192,15 +166,15 @@ public final class TrackerCompletion {
   }
 
   private List<TrackedObject> objects(
-      List<Trackers.Tracked> all, Rule rule, Kind kind, Function<String, Weight> own) {
+      List<Trackers.Tracked> all,
+      Rule rule,
+      Kind kind,
+      Map<String, ? extends TrackerBuilder> defined) {
     List<TrackedObject> result = new ArrayList<>();
     for (Trackers.Tracked tracked : all) {
+      Weight own = Objects.requireNonNull(defined.get(tracked.name())).weight();
       Weight weight =
-          weight(
-              tracked,
-              tracked.weight() == null ? own.apply(tracked.name()) : tracked.weight(),
-              rule,
-              kind);
+          weight(tracked, tracked.weight() == null ? own : tracked.weight(), rule, kind);
       if (weight != null) {
         result.add(new TrackedObject(tracked.name(), weight.value(), weight.reverse()));
       }

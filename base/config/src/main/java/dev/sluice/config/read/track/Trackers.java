@@ -1,6 +1,5 @@
 package dev.sluice.config.read.track;
 
-import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Types.Weight;
 import dev.sluice.config.text.TextSpan;
 import java.util.ArrayList;
@@ -16,7 +15,7 @@ public final class Trackers {
   /** A tracked thing with the weight of its line; null weight: the thing's own. */
   public record Tracked(String name, @Nullable Weight weight, TextSpan at) {}
 
-  public final ConfigurationBuilder config;
+  final DefinedTrackers defined;
   final String owner;
   public final List<Tracked> interfaces = new ArrayList<>();
   public final List<Tracked> scripts = new ArrayList<>();
@@ -30,8 +29,8 @@ public final class Trackers {
 
   final Map<String, TextSpan> seen = new HashMap<>();
 
-  public Trackers(ConfigurationBuilder config, String owner) {
-    this.config = config;
+  public Trackers(DefinedTrackers defined, String owner) {
+    this.defined = defined;
     this.owner = owner;
   }
 }

@@ -1,5 +1,7 @@
 package dev.sluice.config.read.vrrp;
 
+import static dev.sluice.config.read.vrrp.InstanceKeywords.PRIORITY;
+
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.track.TrackedInterface;
 import dev.sluice.config.model.track.TrackedObject;
@@ -216,7 +218,7 @@ final class ElectionLint {
               + " as at "
               + before,
           "the failure of " + name + " moves nothing as long as the others have nopreempt, too",
-          (config.programs.containsKey(name) ? "write weight 0" : "leave the weight out")
+          (config.trackers.programs.containsKey(name) ? "write weight 0" : "leave the weight out")
               + ": then the failure is a FAULT, which hands over at once");
     } else if (after < before) {
       tooSmall(term, elected);
@@ -284,7 +286,7 @@ final class ElectionLint {
     for (VrrpInstance instance : configuration.vrrpInstances()) {
       InstanceBuilder builder = config.instances.get(instance.name());
       if (builder != null
-          && !builder.priorityWritten
+          && !builder.has(PRIORITY)
           && !context.hasFailed(builder, "priority")
           && instance.election().priority() != OWNER) {
         names.add(instance.name());

@@ -1,9 +1,13 @@
 package dev.sluice.config.read.vrrp;
 
+import static dev.sluice.config.read.vrrp.AdvertKeywords.AUTH_PASS;
+import static dev.sluice.config.read.vrrp.AdvertKeywords.AUTH_TYPE;
+import static dev.sluice.config.read.vrrp.HmacBuilder.ACTIVE_KEY;
+import static dev.sluice.config.read.vrrp.InstanceKeywords.ADVERT_INT;
+
 import dev.sluice.config.model.vrrp.Authentication;
 import dev.sluice.config.model.vrrp.HmacAuthentication;
 import dev.sluice.config.text.Diagnostics;
-import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** Completes {@code authentication} and {@code auth_hmac}, and reports what does not fit. */
@@ -16,8 +20,8 @@ final class InstanceAuthentication {
 
   /** {@code authentication}, which only version 2 has. */
   Authentication ofVersion2(InstanceBuilder b, boolean strict, boolean ipv6, int version) {
-    if (b.authType == null) {
-      if (b.authPassword != null && version == 2) {
+    if (!b.has(AUTH_TYPE)) {
+      if (b.has(AUTH_PASS) && version == 2) {
         diagnostics.lint(
             b.at,
             "authentication",
@@ -32,23 +36,23 @@ final class InstanceAuthentication {
       reason = "strict mode has no authentication";
     } else if (version == 3) {
       reason = "version 3 has no authentication";
-    } else if (b.authPassword == null || b.authPassword.isEmpty()) {
+    } else if (!b.has(AUTH_PASS) || b.get(AUTH_PASS).isEmpty()) {
       reason = "authentication needs auth_pass";
     } else if (ipv6) {
       reason = "authentication is for IPv4 only";
     }
-    if (reason != null || b.authPassword == null) {
+    if (reason != null || !b.has(AUTH_PASS)) {
       diagnostics.error(
-          b.authAt,
+          b.lineAt(AUTH_TYPE),
           "authentication",
           reason == null ? "" : reason,
           "authentication is ignored",
           version == 3 ? "remove the block, or use version 2 on all routers" : "");
       return new Authentication.None();
     }
-    return switch (b.authType) {
-      case PASS -> new Authentication.Pass(b.authPassword);
-      case AH -> new Authentication.Ah(b.authPassword);
+    return switch (b.get(AUTH_TYPE)) {
+      case PASS -> new Authentication.Pass(b.get(AUTH_PASS));
+      case AH -> new Authentication.Ah(b.get(AUTH_PASS));
     };
   }
 
@@ -57,9 +61,9 @@ final class InstanceAuthentication {
     if (b.hmac == null) {
       return null;
     }
-    if (b.authType != null) {
+    if (b.has(AUTH_TYPE)) {
       diagnostics.error(
-          b.authAt,
+          b.lineAt(AUTH_TYPE),
           "authentication",
           "auth_hmac and authentication exclude one another",
           "authentication is dropped",
@@ -67,14 +71,13 @@ final class InstanceAuthentication {
     }
     if (!b.hmac.activeKeyKnown()) {
       diagnostics.error(
-          b.hmacAt,
+          b.hmac.at,
           "no-active-key",
-          "active_key " + b.hmac.activeKey + " is not defined",
+          "active_key " + b.hmac.get(ACTIVE_KEY) + " is not defined",
           "auth_hmac is dropped",
           "");
       return null;
     }
-    return b.hmac.build(
-        b.advertInterval == null ? Duration.ofSeconds(1) : b.advertInterval, strict);
+    return b.hmac.build(b.get(ADVERT_INT), strict);
   }
 }

@@ -1,35 +1,36 @@
 package dev.sluice.config.read.vrrp;
 
-import static dev.sluice.config.read.global.BufferKeywords.VRRP_RX_BUFS_POLICY;
-import static dev.sluice.config.read.global.GlobalGarpKeywords.VRRP_GARP_EXTRA_IF;
-import static dev.sluice.config.read.global.GlobalVrrpKeywords.GLOBAL_V3_CHECKSUM_AS_V2;
-import static dev.sluice.config.read.global.GlobalVrrpKeywords.GLOBAL_VIP_LEASE;
-import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_CHECK_UNICAST_SRC;
-import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_DOWN_TIMER_ADVERTS;
-import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_HIGHER_PRIO_SEND_ADVERT;
-import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_LOWER_PRIO_NO_ADVERT;
 import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_MCAST_GROUP4;
 import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_MCAST_GROUP6;
-import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_NOTIFY_PRIORITY_CHANGES;
-import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_OWNER_IGNORE_ADVERTS;
-import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_SKIP_CHECK_ADV_ADDR;
-import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_STRICT;
-import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_VERSION;
-import static dev.sluice.config.read.global.MailKeywords.SMTP_ALERT_VRRP;
+import static dev.sluice.config.read.vrrp.ElectionKeywords.ACCEPT;
+import static dev.sluice.config.read.vrrp.ElectionKeywords.DOWN_TIMER_ADVERTS;
+import static dev.sluice.config.read.vrrp.ElectionKeywords.NOPREEMPT;
+import static dev.sluice.config.read.vrrp.ElectionKeywords.OWNER_IGNORE_ADVERTS;
+import static dev.sluice.config.read.vrrp.ElectionKeywords.PREEMPT_DELAY;
+import static dev.sluice.config.read.vrrp.ElectionKeywords.STRICT_MODE;
+import static dev.sluice.config.read.vrrp.ElectionKeywords.TIMER_EXPIRED_BACKUP;
+import static dev.sluice.config.read.vrrp.InstanceKeywords.ADVERT_INT;
+import static dev.sluice.config.read.vrrp.InstanceKeywords.PRIORITY;
+import static dev.sluice.config.read.vrrp.InstanceKeywords.STATE;
+import static dev.sluice.config.read.vrrp.InstanceKeywords.VERSION;
+import static dev.sluice.config.read.vrrp.InstanceKeywords.VIRTUAL_ROUTER_ID;
+import static dev.sluice.config.read.vrrp.LinkKeywords.USE_IPVLAN;
+import static dev.sluice.config.read.vrrp.LinkKeywords.USE_VMAC;
+import static dev.sluice.config.read.vrrp.LinkKeywords.USE_VMAC_ADDR;
+import static dev.sluice.config.read.vrrp.LinkKeywords.VMAC_XMIT_BASE;
+import static dev.sluice.config.read.vrrp.TransportKeywords.MCAST_DST_IP;
 
 import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.model.track.TrackedInterface;
 import dev.sluice.config.model.track.TrackedScript;
 import dev.sluice.config.model.track.Tracking;
 import dev.sluice.config.model.vrrp.Authentication;
-import dev.sluice.config.model.vrrp.GarpSettings;
 import dev.sluice.config.model.vrrp.Notification;
 import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.config.model.vrrp.VirtualMac;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.announce.AnnounceBuilder;
-import dev.sluice.config.read.global.GlobalGarpKeywords;
 import dev.sluice.config.read.script.Scripts;
 import dev.sluice.config.read.track.TrackerCompletion;
 import dev.sluice.config.table.Context;
@@ -80,11 +81,11 @@ final class InstanceCompletion {
   }
 
   @Nullable VrrpInstance complete(InstanceBuilder b) {
-    if (b.virtualRouterId == null && b.virtualRouterIdFaulty) {
+    if (b.has(VIRTUAL_ROUTER_ID) && b.get(VIRTUAL_ROUTER_ID) == 0) {
       diagnostics.silently(Diagnostics.Effect.REFUSED);
       return null;
     }
-    if (b.virtualRouterId == null) {
+    if (!b.has(VIRTUAL_ROUTER_ID)) {
       diagnostics.refused(
           b.at,
           "no-vrid",
@@ -94,18 +95,18 @@ final class InstanceCompletion {
       return null;
     }
     (b.addresses.isEmpty() ? b.addresses : b.excluded).addAll(b.disputed);
-    boolean strict = b.strict != null ? b.strict : global.get(VRRP_STRICT);
-    boolean ipv6 = b.ipv6();
+    boolean strict = b.get(STRICT_MODE);
+    boolean ipv6 = InstanceKeywords.ipv6(b);
     int version = version(b, strict, ipv6);
     if (!requirements.met(b, strict, ipv6, version)) {
       return null;
     }
-    int priority = b.priority != null ? b.priority : Boolean.TRUE.equals(b.stateMaster) ? 255 : 100;
+    int priority = !b.has(PRIORITY) && b.get(STATE, false) ? 255 : b.get(PRIORITY);
     boolean master = startsAsMaster(b, strict, priority);
     Authentication authentication = authentications.ofVersion2(b, strict, ipv6, version);
     if (authentication instanceof Authentication.Ah && master && priority != 255) {
       diagnostics.error(
-          b.stateAt,
+          b.lineAt(STATE),
           "ah-master",
           "state MASTER cannot be combined with auth_type AH: the sequence number must"
               + " be learned first",
@@ -119,8 +120,7 @@ final class InstanceCompletion {
     fit(b, addresses, excluded, ipv6, version, authentication);
     boolean nopreempt = nopreempt(b, master, priority);
     Duration delay = preemptDelay(b, master, nopreempt, strict);
-    int adverts =
-        b.downTimerAdverts != null ? b.downTimerAdverts : global.get(VRRP_DOWN_TIMER_ADVERTS);
+    int adverts = b.get(DOWN_TIMER_ADVERTS);
     if (strict && adverts != 3) {
       corrected(
           b.at,
@@ -135,10 +135,9 @@ final class InstanceCompletion {
     boolean accept = accept(b, strict, priority, version);
     TrackerCompletion.Rule rule = trackers.ruleFor(b.name, priority);
     List<TrackedInterface> interfaces =
-        trackers.interfaces(
-            b.trackers, b.interfaceName == null ? null : b.interfaceName.text(), rule);
+        trackers.interfaces(b.trackers, InstanceKeywords.interfaceName(b), rule);
     List<TrackedScript> tracked = trackers.scripts(b.trackers, rule);
-    Notification notification = notification(b);
+    Notification notification = NotifyKeywords.build(b, trackers.groupOf(b.name), scripts);
     int late = timerExpired(b, nopreempt);
     Tracking tracking =
         new Tracking(
@@ -150,109 +149,24 @@ final class InstanceCompletion {
             trackers.programs(b.trackers, rule));
     return new VrrpInstance(
         b.name,
-        b.virtualRouterId,
-        link(b, strict),
-        transport(b, ipv6, group, peers),
-        adverts(b, version, strict, priority, authentication),
-        new VrrpInstance.Timing(interval, adverts, delay, b.fastRelease, b.fastFailover, late),
-        election(b, master, priority, nopreempt, strict),
-        held(b, addresses, excluded, accept, strict),
+        b.get(VIRTUAL_ROUTER_ID),
+        LinkKeywords.build(b, vmac(b, strict)),
+        TransportKeywords.build(b, ipv6, group, peers),
+        AdvertKeywords.build(
+            b,
+            version,
+            authentication,
+            ownerIgnoresAdverts(b, strict, priority),
+            authentications.hmac(b, strict)),
+        ElectionKeywords.timing(b, interval, adverts, delay, late),
+        ElectionKeywords.election(b, master, priority, nopreempt),
+        AddressKeywords.build(b, besideAnnounced(addresses), besideAnnounced(excluded), accept),
         tracking,
         notification);
   }
 
-  private VrrpInstance.Link link(InstanceBuilder b, boolean strict) {
-    return new VrrpInstance.Link(
-        b.interfaceName == null ? null : b.interfaceName.text(),
-        vmac(b, strict),
-        b.vrf,
-        b.trackPrimary,
-        b.linkbeatPolling,
-        b.promoteSecondaries,
-        b.syncDaemonInterface);
-  }
-
-  private VrrpInstance.Transport transport(
-      InstanceBuilder b, boolean ipv6, InetAddress group, List<UnicastPeer> peers) {
-    return new VrrpInstance.Transport(
-        ipv6,
-        group,
-        b.multicastSource,
-        peers,
-        b.unicastSource,
-        b.unicastTtl,
-        b.checkUnicastSource != null ? b.checkUnicastSource : global.get(VRRP_CHECK_UNICAST_SRC),
-        b.unicastFaultNoPeer,
-        b.trackSource && (b.unicastSource != null || b.multicastSource != null));
-  }
-
-  private VrrpInstance.Adverts adverts(
-      InstanceBuilder b, int version, boolean strict, int priority, Authentication authentication) {
-    boolean ownerIgnores = ownerIgnoresAdverts(b, strict, priority);
-    return new VrrpInstance.Adverts(
-        version,
-        authentication,
-        authentications.hmac(b, strict),
-        !(b.checksumAsV2 != null ? b.checksumAsV2 : global.get(GLOBAL_V3_CHECKSUM_AS_V2)),
-        b.oldChecksum,
-        b.neverOldChecksum,
-        b.skipCheckAdvAddr != null ? b.skipCheckAdvAddr : global.get(VRRP_SKIP_CHECK_ADV_ADDR),
-        ownerIgnores,
-        b.receiveBuffer > 0 ? b.receiveBuffer : policyBytes(global.find(VRRP_RX_BUFS_POLICY)));
-  }
-
-  private VrrpInstance.Election election(
-      InstanceBuilder b, boolean master, int priority, boolean nopreempt, boolean strict) {
-    return new VrrpInstance.Election(
-        master,
-        priority,
-        !nopreempt,
-        b.nopreemptStrict,
-        strict
-            || (b.lowerPrioNoAdvert != null
-                ? b.lowerPrioNoAdvert
-                : global.get(VRRP_LOWER_PRIO_NO_ADVERT)),
-        !strict
-            && (b.higherPrioSendAdvert != null
-                ? b.higherPrioSendAdvert
-                : global.get(VRRP_HIGHER_PRIO_SEND_ADVERT)),
-        strict,
-        Boolean.TRUE.equals(b.trackQuorum));
-  }
-
-  private VrrpInstance.Held held(
-      InstanceBuilder b,
-      List<VirtualAddress> addresses,
-      List<VirtualAddress> excluded,
-      boolean accept,
-      boolean strict) {
-    return new VrrpInstance.Held(
-        announce == null ? addresses : announce.besideAnnounced(addresses),
-        announce == null ? excluded : announce.besideAnnounced(excluded),
-        b.repeated,
-        b.routes,
-        b.rules,
-        accept,
-        b.vipLease != null ? b.vipLease : global.get(GLOBAL_VIP_LEASE),
-        garp(b, strict),
-        b.garpExtra != null ? b.garpExtra : global.get(VRRP_GARP_EXTRA_IF).seconds());
-  }
-
-  private Notification notification(InstanceBuilder b) {
-    return new Notification(
-        b.notify.build(scripts),
-        b.notifyPriorityChanges != null
-            ? b.notifyPriorityChanges
-            : groupNotifies(b.name, global.get(VRRP_NOTIFY_PRIORITY_CHANGES)),
-        b.smtpAlert != null ? b.smtpAlert : global.get(SMTP_ALERT_VRRP));
-  }
-
-  private boolean groupNotifies(String instance, boolean fallback) {
-    SyncGroupBuilder group = trackers.groupOf(instance);
-    if (group == null || group.notifyPriorityChanges == null) {
-      return fallback;
-    }
-    return group.notifyPriorityChanges;
+  private List<VirtualAddress> besideAnnounced(List<VirtualAddress> addresses) {
+    return announce == null ? addresses : announce.besideAnnounced(addresses);
   }
 
   private void corrected(@Nullable TextSpan at, String code, String message, String consequence) {
@@ -260,30 +174,30 @@ final class InstanceCompletion {
   }
 
   private int version(InstanceBuilder b, boolean strict, boolean ipv6) {
-    if (b.version == null) {
-      return ipv6 ? 3 : global.get(VRRP_VERSION);
+    if (!b.has(VERSION)) {
+      return ipv6 ? 3 : b.get(VERSION);
     }
-    if (ipv6 && b.version == 2 && strict) {
+    if (ipv6 && b.get(VERSION) == 2 && strict) {
       corrected(b.at, "strict", "IPv6 needs version 3 in strict mode", "3 is used");
       return 3;
     }
-    return b.version;
+    return b.get(VERSION);
   }
 
   private boolean startsAsMaster(InstanceBuilder b, boolean strict, int priority) {
-    if (b.stateMaster == null) {
+    if (!b.has(STATE)) {
       return priority == 255;
     }
-    if (strict && b.stateMaster != (priority == 255)) {
+    if (strict && b.get(STATE) != (priority == 255)) {
       diagnostics.error(
-          b.stateAt,
+          b.lineAt(STATE),
           "strict",
           "in strict mode, state MASTER and priority 255 go together",
           (priority == 255 ? "MASTER" : "BACKUP") + " is used",
           "");
       return priority == 255;
     }
-    return b.stateMaster;
+    return b.get(STATE);
   }
 
   private List<UnicastPeer> peers(InstanceBuilder b, boolean ipv6) {
@@ -335,18 +249,18 @@ final class InstanceCompletion {
   }
 
   private boolean nopreempt(InstanceBuilder b, boolean master, int priority) {
-    if (b.nopreempt && priority == 255) {
+    if (b.get(NOPREEMPT) && priority == 255) {
       diagnostics.error(
-          b.nopreemptAt,
+          b.at(NOPREEMPT),
           "nopreempt-owner",
           "nopreempt cannot be combined with priority 255",
           "nopreempt is cleared",
           "");
       return false;
     }
-    if (b.nopreempt && master) {
+    if (b.get(NOPREEMPT) && master) {
       diagnostics.error(
-          b.nopreemptAt,
+          b.at(NOPREEMPT),
           "nopreempt-master",
           "nopreempt does not work with state MASTER",
           "nopreempt is cleared",
@@ -354,21 +268,21 @@ final class InstanceCompletion {
               + " election");
       return false;
     }
-    return b.nopreempt;
+    return b.get(NOPREEMPT);
   }
 
   private Duration preemptDelay(
       InstanceBuilder b, boolean master, boolean nopreempt, boolean strict) {
-    if (b.preemptDelay.isZero()) {
-      return b.preemptDelay;
+    if (b.get(PREEMPT_DELAY).isZero()) {
+      return b.get(PREEMPT_DELAY);
     }
     String reason =
         master ? "state MASTER" : strict ? "strict mode" : nopreempt ? "nopreempt" : null;
     if (reason == null) {
-      return b.preemptDelay;
+      return b.get(PREEMPT_DELAY);
     }
     corrected(
-        b.preemptDelayAt,
+        b.lineAt(PREEMPT_DELAY),
         "preempt-delay",
         "preempt_delay cannot be combined with " + reason,
         "it is cleared");
@@ -376,7 +290,7 @@ final class InstanceCompletion {
   }
 
   private boolean accept(InstanceBuilder b, boolean strict, int priority, int version) {
-    boolean accept = b.accept != null ? b.accept : priority == 255 || !strict;
+    boolean accept = b.get(ACCEPT, priority == 255 || !strict);
     if (accept && priority != 255 && strict && version == 2) {
       corrected(
           b.at,
@@ -385,61 +299,52 @@ final class InstanceCompletion {
           "it is cleared");
       accept = false;
     }
-    if (!accept && b.accept == null && InstanceTable.noAcceptIsNotBuilt()) {
-      context.notYet(b.at, "'no_accept', which strict mode implies,");
-    }
+
     return accept;
   }
 
-  /**
-   * The bytes in vrrp_rx_bufs_policy: its words MTU and ADVERT ask for less than we take anyway.
-   */
-  private static long policyBytes(@Nullable String policy) {
-    return policy != null && policy.matches("\\d{1,9}") ? Long.parseLong(policy) : 0;
-  }
-
   private int timerExpired(InstanceBuilder b, boolean nopreempt) {
-    if (b.timerExpired > 0 && !nopreempt) {
+    if (b.get(TIMER_EXPIRED_BACKUP) > 0 && !nopreempt) {
       corrected(
-          b.timerExpiredAt,
+          b.lineAt(TIMER_EXPIRED_BACKUP),
           "timer-expired",
           "timer_expired_backup needs nopreempt",
           "it is cleared");
       return 0;
     }
-    return b.timerExpired;
+    return b.get(TIMER_EXPIRED_BACKUP);
   }
 
   private boolean ownerIgnoresAdverts(InstanceBuilder b, boolean strict, int priority) {
-    if (b.ownerIgnoreAdverts == null) {
-      return priority == 255 && (strict || global.get(VRRP_OWNER_IGNORE_ADVERTS));
+    if (!b.has(OWNER_IGNORE_ADVERTS)) {
+      return priority == 255 && (strict || b.get(OWNER_IGNORE_ADVERTS));
     }
-    if (b.ownerIgnoreAdverts && priority != 255) {
+    if (b.get(OWNER_IGNORE_ADVERTS) && priority != 255) {
       corrected(
-          b.ownerIgnoreAdvertsAt,
+          b.lineAt(OWNER_IGNORE_ADVERTS),
           "owner-only",
           "owner_ignore_adverts is for priority 255",
           "it is cleared");
       return false;
     }
-    return b.ownerIgnoreAdverts;
+    return b.get(OWNER_IGNORE_ADVERTS);
   }
 
   private @Nullable VirtualMac vmac(InstanceBuilder b, boolean strict) {
-    VmacLine.Value value = b.vmac != null ? b.vmac : b.ipvlan;
+    VmacLine.Value value = b.find(b.has(USE_VMAC) ? USE_VMAC : USE_IPVLAN);
     if (value == null) {
       return null;
     }
-    boolean onBase = b.transmitOnBase;
-    if (strict && onBase && b.vmac != null) {
+    boolean onBase = b.get(VMAC_XMIT_BASE);
+    if (strict && onBase && b.has(USE_VMAC)) {
       corrected(
-          b.transmitOnBaseAt,
+          b.at(VMAC_XMIT_BASE),
           "strict",
           "vmac_xmit_base cannot be combined with strict mode",
           "it is cleared");
       onBase = false;
     }
-    if (!onBase && b.unicastAt != null && b.vmac != null) {
+    if (!onBase && b.unicastAt != null && b.has(USE_VMAC)) {
       diagnostics.error(
           b.vmacAt,
           "vmac-unicast",
@@ -458,7 +363,7 @@ final class InstanceCompletion {
       mac = null;
     }
     String name = value.name();
-    if (name != null && b.interfaceName != null && name.equals(b.interfaceName.text())) {
+    if (name != null && name.equals(InstanceKeywords.interfaceName(b))) {
       corrected(
           b.vmacAt,
           "own-interface",
@@ -479,21 +384,21 @@ final class InstanceCompletion {
         name,
         mac,
         value.group(),
-        b.useVmacAddress,
+        b.get(USE_VMAC_ADDR),
         onBase,
-        b.vmac == null,
+        !b.has(USE_VMAC),
         value.address(),
         value.mode());
   }
 
   private Duration interval(InstanceBuilder b, int version) {
-    Duration interval = b.advertInterval == null ? Duration.ofSeconds(1) : b.advertInterval;
+    Duration interval = b.get(ADVERT_INT);
     long unit = version == 2 ? 1_000_000_000L : 10_000_000L;
     long most = version == 2 ? 255_000_000_000L : 40_950_000_000L;
     long nanos = interval.toNanos();
     if (nanos > most) {
       diagnostics.error(
-          b.advertIntervalAt,
+          b.endAt(ADVERT_INT),
           "advert-interval",
           "version 3 can announce 40.95 s at most",
           "40.95 is used",
@@ -506,7 +411,7 @@ final class InstanceCompletion {
     long rounded = Math.min(most, Math.max(unit, (nanos + unit / 2) / unit * unit));
     Duration used = Duration.ofNanos(rounded);
     diagnostics.error(
-        b.advertIntervalAt,
+        b.endAt(ADVERT_INT),
         "advert-interval",
         version == 2
             ? "version 2 carries whole seconds only"
@@ -518,40 +423,25 @@ final class InstanceCompletion {
 
   private InetAddress group(InstanceBuilder b, boolean ipv6, boolean unicast) {
     InetAddress standard = ipv6 ? global.get(VRRP_MCAST_GROUP6) : global.get(VRRP_MCAST_GROUP4);
-    if (b.multicastGroup == null) {
+    if (!b.has(MCAST_DST_IP)) {
       return standard;
     }
     if (unicast) {
       corrected(
-          b.multicastGroupAt,
+          b.endAt(MCAST_DST_IP),
           "unicast",
           "mcast_dst_ip has no meaning with unicast",
           "it is ignored");
       return standard;
     }
-    if (b.multicastGroup instanceof Inet4Address == ipv6) {
+    if (b.get(MCAST_DST_IP) instanceof Inet4Address == ipv6) {
       corrected(
-          b.multicastGroupAt,
+          b.endAt(MCAST_DST_IP),
           "address-family",
           "mcast_dst_ip is not of the family of the instance",
           "it is ignored");
       return standard;
     }
-    return b.multicastGroup;
-  }
-
-  private GarpSettings garp(InstanceBuilder b, boolean strict) {
-    GarpSettings settings = b.garp.resolve(GlobalGarpKeywords.garp(global));
-    if (!strict) {
-      return settings;
-    }
-    return new GarpSettings(
-        settings.delay(),
-        settings.repeat(),
-        settings.refresh(),
-        settings.refreshRepeat(),
-        Duration.ZERO,
-        0,
-        settings.interval());
+    return b.get(MCAST_DST_IP);
   }
 }

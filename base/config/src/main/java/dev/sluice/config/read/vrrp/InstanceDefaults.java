@@ -2,8 +2,22 @@ package dev.sluice.config.read.vrrp;
 
 import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_MCAST_GROUP4;
 import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_MCAST_GROUP6;
-import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_STRICT;
 import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_VERSION;
+import static dev.sluice.config.read.vrrp.AdvertKeywords.AUTH_TYPE;
+import static dev.sluice.config.read.vrrp.ElectionKeywords.FAST_RELEASE;
+import static dev.sluice.config.read.vrrp.ElectionKeywords.STRICT_MODE;
+import static dev.sluice.config.read.vrrp.ElectionKeywords.TRACK_QUORUM;
+import static dev.sluice.config.read.vrrp.InstanceKeywords.ADVERT_INT;
+import static dev.sluice.config.read.vrrp.InstanceKeywords.INTERFACE;
+import static dev.sluice.config.read.vrrp.InstanceKeywords.PRIORITY;
+import static dev.sluice.config.read.vrrp.InstanceKeywords.VERSION;
+import static dev.sluice.config.read.vrrp.LinkKeywords.USE_IPVLAN;
+import static dev.sluice.config.read.vrrp.LinkKeywords.USE_VMAC;
+import static dev.sluice.config.read.vrrp.LinkKeywords.VMAC_XMIT_BASE;
+import static dev.sluice.config.read.vrrp.SyncGroupKeywords.MEMBERS;
+import static dev.sluice.config.read.vrrp.TransportKeywords.MCAST_DST_IP;
+import static dev.sluice.config.read.vrrp.TransportKeywords.MCAST_SRC_IP;
+import static dev.sluice.config.read.vrrp.TransportKeywords.UNICAST_SRC_IP;
 
 import dev.sluice.config.OwnAddress;
 import dev.sluice.config.model.address.VirtualAddress;
@@ -57,26 +71,21 @@ public final class InstanceDefaults {
 
   public void apply(InstanceBuilder b) {
     refuseMovingDirectorAddress(b);
-    if (b.peers.isEmpty() || b.unicastSource == null || b.unicastSource.equals(member.address())) {
+    if (b.peers.isEmpty()
+        || !b.has(UNICAST_SRC_IP)
+        || b.get(UNICAST_SRC_IP).equals(member.address())) {
       transport(b);
     }
     boolean program = tracksProgram(b);
-    int priority = program ? EQUAL_PRIORITY : member.priority();
-    if (b.priority == null && context.useDefault(b, "priority", priority)) {
-      b.priority = priority;
-      b.priorityWritten = true;
-    }
-    if (program
-        && b.fastRelease == null
-        && member.peers().size() == 1
-        && context.useDefault(b, "fast_release", "on")) {
-      b.fastRelease = true;
+    context.useDefault(b, PRIORITY, program ? EQUAL_PRIORITY : member.priority());
+    if (program && member.peers().size() == 1) {
+      context.useDefault(b, FAST_RELEASE, true);
     }
     timers(b);
     boolean canGiveWay =
-        !member.peers().isEmpty() && !Objects.equals(b.priority, 255) && !b.addresses.isEmpty();
-    if (b.trackQuorum == null && canGiveWay && context.useDefault(b, "track_quorum", "on")) {
-      b.trackQuorum = true;
+        !member.peers().isEmpty() && b.get(PRIORITY) != 255 && !b.addresses.isEmpty();
+    if (canGiveWay) {
+      context.useDefault(b, TRACK_QUORUM, true);
     }
   }
 
@@ -84,25 +93,22 @@ public final class InstanceDefaults {
     return !b.trackers.programs.isEmpty()
         || groups.stream()
             .filter(group -> !group.trackers.programs.isEmpty())
-            .flatMap(group -> group.members.stream())
+            .flatMap(group -> group.concat(MEMBERS).stream())
             .anyMatch(name -> name.text().equals(b.name));
   }
 
   private void transport(InstanceBuilder b) {
     boolean unicast = !needsMulticast(b) && isOnDirectorInterface(b);
     b.onDirectorInterface =
-        unicast || b.interfaceName == null || b.interfaceName.text().equals(member.interfaceName());
-    if (b.interfaceName == null) {
+        unicast || !b.has(INTERFACE) || b.get(INTERFACE).text().equals(member.interfaceName());
+    if (!b.has(INTERFACE)) {
       defaultInterface(b);
     }
     if (!unicast
         || !b.peers.stream().map(UnicastPeer::address).allMatch(member.peers()::contains)) {
       return;
     }
-    if (b.unicastSource == null
-        && context.useDefault(b, "unicast_src_ip", Addresses.text(member.address()))) {
-      b.unicastSource = member.address();
-    }
+    context.useDefault(b, UNICAST_SRC_IP, member.address());
     String block =
         member.peers().stream()
             .map(Addresses::text)
@@ -118,21 +124,23 @@ public final class InstanceDefaults {
 
   private boolean needsMulticast(InstanceBuilder b) {
     return member.peers().isEmpty()
-        || b.ipv6() != (member.address() instanceof Inet6Address)
-        || b.multicastGroup != null
-        || b.multicastSource != null
-        || (b.ipv6() ? global.has(VRRP_MCAST_GROUP6) : global.has(VRRP_MCAST_GROUP4))
-        || (b.strict != null ? b.strict : global.get(VRRP_STRICT))
-        || ((b.vmac != null || b.ipvlan != null) && !b.transmitOnBase);
+        || InstanceKeywords.ipv6(b) != (member.address() instanceof Inet6Address)
+        || b.has(MCAST_DST_IP)
+        || b.has(MCAST_SRC_IP)
+        || (InstanceKeywords.ipv6(b)
+            ? global.has(VRRP_MCAST_GROUP6)
+            : global.has(VRRP_MCAST_GROUP4))
+        || b.get(STRICT_MODE)
+        || ((b.has(USE_VMAC) || b.has(USE_IPVLAN)) && !b.get(VMAC_XMIT_BASE));
   }
 
   /** Adverts to a director's address would not arrive on any other interface. */
   private boolean isOnDirectorInterface(InstanceBuilder b) {
-    if (b.interfaceName == null) {
+    if (!b.has(INTERFACE)) {
       return true;
     }
     if (member.interfaceName() != null) {
-      return member.interfaceName().equals(b.interfaceName.text());
+      return member.interfaceName().equals(b.get(INTERFACE).text());
     }
     boolean likely =
         b.addresses.stream()
@@ -141,7 +149,7 @@ public final class InstanceDefaults {
             .findFirst()
             .map(vip -> sameSubnet(vip.address(), member.address(), vip.prefixLength()))
             .orElse(true);
-    noteAssumption(b, likely ? " is on " : " is not on ", b.interfaceName.text());
+    noteAssumption(b, likely ? " is on " : " is not on ", b.get(INTERFACE).text());
     return likely;
   }
 
@@ -151,8 +159,7 @@ public final class InstanceDefaults {
       noteAssumption(b, " is on ", name);
     }
     // Adverts to an address on lo may arrive on any interface.
-    if (!name.equals("lo") && context.useDefault(b, "interface", name)) {
-      b.interfaceName = word(name);
+    if (!name.equals("lo") && context.useDefault(b, INTERFACE, word(name))) {
       b.addresses.stream()
           .filter(vip -> vip.device() == null)
           .forEach(vip -> lintNetwork(b, vip, name));
@@ -187,20 +194,14 @@ public final class InstanceDefaults {
 
   private void timers(InstanceBuilder b) {
     boolean needsVersion2 =
-        b.authType != null
+        b.has(AUTH_TYPE)
             || b.addresses.isEmpty()
-            || (b.advertInterval != null && b.advertInterval.compareTo(LONGEST_V3_INTERVAL) > 0);
-    if (b.version == null
-        && !global.has(VRRP_VERSION)
-        && !needsVersion2
-        && context.useDefault(b, "version", 3)) {
-      b.version = 3;
+            || b.get(ADVERT_INT).compareTo(LONGEST_V3_INTERVAL) > 0;
+    if (!global.has(VRRP_VERSION) && !needsVersion2) {
+      context.useDefault(b, VERSION, 3);
     }
-    int version = b.version != null ? b.version : b.ipv6() ? 3 : global.get(VRRP_VERSION);
-    if (version == 3
-        && b.advertInterval == null
-        && context.useDefault(b, "advert_int", ADVERT_INTERVAL.toMillis() / 1000.0)) {
-      b.advertInterval = ADVERT_INTERVAL;
+    if (b.get(VERSION) == 3 || (!b.has(VERSION) && InstanceKeywords.ipv6(b))) {
+      context.useDefault(b, ADVERT_INT, ADVERT_INTERVAL);
     }
   }
 

@@ -1,5 +1,10 @@
 package dev.sluice.config.read.vrrp;
 
+import static dev.sluice.config.read.vrrp.AddressKeywords.NO_VIRTUAL_IPADDRESS;
+import static dev.sluice.config.read.vrrp.InstanceKeywords.INTERFACE;
+import static dev.sluice.config.read.vrrp.TransportKeywords.UNICAST_FAULT_NO_PEER;
+import static dev.sluice.config.read.vrrp.TransportKeywords.UNICAST_SRC_IP;
+
 import dev.sluice.config.table.Context;
 import dev.sluice.config.text.Diagnostics;
 
@@ -15,7 +20,7 @@ final class InstanceRequirements {
 
   /** Whether the instance can run; what it lacks is reported. */
   boolean met(InstanceBuilder b, boolean strict, boolean ipv6, int version) {
-    if (b.interfaceName == null && b.unicastSource == null) {
+    if (!b.has(INTERFACE) && !b.has(UNICAST_SRC_IP)) {
       diagnostics.refused(
           b.at,
           "no-interface",
@@ -24,7 +29,7 @@ final class InstanceRequirements {
           b.peers.isEmpty() ? "interface NAME" : "interface NAME, or unicast_src_ip ADDRESS");
       return false;
     }
-    if (b.interfaceName == null && b.peers.isEmpty()) {
+    if (!b.has(INTERFACE) && b.peers.isEmpty()) {
       diagnostics.refused(
           b.at,
           "no-interface",
@@ -33,10 +38,10 @@ final class InstanceRequirements {
           "interface NAME");
       return false;
     }
-    if (b.interfaceName == null
+    if (!b.has(INTERFACE)
         && ipv6
-        && b.unicastSource != null
-        && b.unicastSource.isLinkLocalAddress()) {
+        && b.has(UNICAST_SRC_IP)
+        && b.get(UNICAST_SRC_IP).isLinkLocalAddress()) {
       diagnostics.refused(
           b.at,
           "no-interface",
@@ -45,7 +50,7 @@ final class InstanceRequirements {
           "interface NAME");
       return false;
     }
-    if (strict && !b.peers.isEmpty() && b.interfaceName != null) {
+    if (strict && !b.peers.isEmpty() && b.has(INTERFACE)) {
       diagnostics.refused(
           b.unicastAt,
           "strict",
@@ -54,7 +59,7 @@ final class InstanceRequirements {
           "remove vrrp_strict, or write strict_mode off in the instance");
       return false;
     }
-    if (b.unicastAt != null && b.peers.isEmpty() && !b.unicastFaultNoPeer) {
+    if (b.unicastAt != null && b.peers.isEmpty() && !b.get(UNICAST_FAULT_NO_PEER)) {
       diagnostics.warning(
           b.unicastAt,
           "unicast-without-peer",
@@ -62,7 +67,7 @@ final class InstanceRequirements {
           "multicast is used",
           "add unicast_peer { ADDRESS … }");
     }
-    if (b.addresses.isEmpty() && !b.noVirtualAddress) {
+    if (b.addresses.isEmpty() && !b.get(NO_VIRTUAL_IPADDRESS)) {
       boolean needed = version == 3 || strict;
       diagnostics.add(
           needed

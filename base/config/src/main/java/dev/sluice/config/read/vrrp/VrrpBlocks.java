@@ -1,5 +1,8 @@
 package dev.sluice.config.read.vrrp;
 
+import static dev.sluice.config.read.vrrp.GarpGroupBuilder.GARP_INTERVAL;
+import static dev.sluice.config.read.vrrp.GarpGroupBuilder.GNA_INTERVAL;
+
 import dev.sluice.config.read.BlockNames;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Block;
@@ -15,18 +18,20 @@ public final class VrrpBlocks {
             "garp_group",
             "",
             GarpGroupBuilder.TABLE,
-            (b, args) -> new GarpGroupBuilder(b, args.at()),
+            (b, args) -> new GarpGroupBuilder(b.garpInterfaces, args.at()),
             VrrpBlocks::closeGarpGroup)
         .meaning("Interfaces that share a rate of gratuitous ARP.");
     root.block(
             "vrrp_sync_group",
             "NAME",
-            SyncGroupTable.TABLE,
+            SyncGroupKeywords.TABLE,
             (b, args) -> {
               Word name =
                   BlockNames.claim(
                       b.syncGroups.stream().map(g -> g.name).toList(), args, "vrrp_sync_group");
-              return name == null ? null : new SyncGroupBuilder(b, name.text(), name.at());
+              return name == null
+                  ? null
+                  : new SyncGroupBuilder(b.global, b.trackers, name.text(), name.at());
             },
             (b, child, context) -> b.syncGroups.add(child))
         .meaning("Instances that fail over together.");
@@ -39,7 +44,8 @@ public final class VrrpBlocks {
               if (name == null) {
                 return null;
               }
-              InstanceBuilder instance = new InstanceBuilder(b, name.text(), name.at());
+              InstanceBuilder instance =
+                  new InstanceBuilder(b.global, b.trackers, name.text(), name.at());
               b.instances.put(name.text(), instance);
               return instance;
             },
@@ -49,7 +55,7 @@ public final class VrrpBlocks {
 
   private static void closeGarpGroup(
       ConfigurationBuilder b, GarpGroupBuilder child, Context context) {
-    if (child.garpInterval == null && child.gnaInterval == null) {
+    if (!child.has(GARP_INTERVAL) && !child.has(GNA_INTERVAL)) {
       BlockNames.leftOut(context, child, child.at, "the garp_group", "garp_interval");
     } else if (child.interfaces.isEmpty()) {
       BlockNames.leftOut(context, child, child.at, "the garp_group", "interface");

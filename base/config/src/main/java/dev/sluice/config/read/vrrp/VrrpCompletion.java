@@ -1,12 +1,11 @@
 package dev.sluice.config.read.vrrp;
 
 import static dev.sluice.config.read.global.GlobalVrrpKeywords.DYNAMIC_INTERFACES;
-import static dev.sluice.config.read.global.GlobalVrrpKeywords.VRRP_NOTIFY_PRIORITY_CHANGES;
-import static dev.sluice.config.read.global.MailKeywords.SMTP_ALERT_VRRP;
+import static dev.sluice.config.read.vrrp.InstanceKeywords.VIRTUAL_ROUTER_ID;
+import static dev.sluice.config.read.vrrp.SyncGroupKeywords.MEMBERS;
 
 import dev.sluice.config.model.script.Script;
 import dev.sluice.config.model.track.VrrpScript;
-import dev.sluice.config.model.vrrp.Notification;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.config.read.ConfigurationBuilder;
@@ -52,12 +51,10 @@ public final class VrrpCompletion {
   /** The scripts that instances and groups track; to be completed before these. */
   public List<VrrpScript> scripts() {
     List<VrrpScript> result = new ArrayList<>();
-    for (ScriptBuilder b : config.scripts.values()) {
-      if (b.command == null) {
-        continue;
-      }
+    for (ScriptBuilder b : config.trackers.scripts.values()) {
+
       if (!b.used) {
-        boolean late = config.askedTooEarly.contains("vrrp_script " + b.name);
+        boolean late = config.trackers.askedTooEarly.contains("vrrp_script " + b.name);
         diagnostics.lint(
             b.at,
             "unused-script",
@@ -66,28 +63,18 @@ public final class VrrpCompletion {
                 : "nothing tracks vrrp_script " + b.name,
             "it is never run",
             late ? "move it above that block" : "name it in a track_script block, or remove it");
-        scripts.unused(b.command);
+        scripts.unused(b.command());
         continue;
       }
       if (!trackers.tracks(b.name)) { // reported at the line that names it
-        scripts.unused(b.command);
+        scripts.unused(b.command());
         continue;
       }
-      Script script = scripts.track(b, b.command);
+      Script script = scripts.track(b, b.command());
       if (script == null) {
         continue;
       }
-      result.add(
-          new VrrpScript(
-              b.name,
-              script,
-              b.interval,
-              b.timeout == null || b.timeout.isZero() ? b.interval : b.timeout,
-              b.weight,
-              b.reverse,
-              b.rise,
-              b.fall,
-              b.initFail));
+      result.add(b.build(script));
     }
     return result;
   }
@@ -119,7 +106,7 @@ public final class VrrpCompletion {
       return true;
     }
     diagnostics.refused(
-        b.virtualRouterIdAt,
+        b.endAt(VIRTUAL_ROUTER_ID),
         "duplicate-vrid",
         "virtual_router_id "
             + instance.virtualRouterId()
@@ -140,7 +127,10 @@ public final class VrrpCompletion {
         diagnostics.error(
             b.at,
             "empty-group",
-            "sync group " + b.name + " has no members" + (b.members.isEmpty() ? "" : " that run"),
+            "sync group "
+                + b.name
+                + " has no members"
+                + (b.concat(MEMBERS).isEmpty() ? "" : " that run"),
             "it is left out",
             "group { INSTANCE … }");
         continue;
@@ -152,29 +142,18 @@ public final class VrrpCompletion {
             "sync group "
                 + b.name
                 + " has one member only"
-                + (b.members.size() > 1 ? " that runs" : ""),
+                + (b.concat(MEMBERS).size() > 1 ? " that runs" : ""),
             "it is kept",
             "a group is for instances that fail over together");
       }
-      result.add(
-          new VrrpSyncGroup(
-              b.name,
-              members,
-              b.trackingWeight,
-              trackers.ofGroup(b.trackers),
-              new Notification(
-                  b.notify.build(scripts),
-                  b.notifyPriorityChanges != null
-                      ? b.notifyPriorityChanges
-                      : global.get(VRRP_NOTIFY_PRIORITY_CHANGES),
-                  b.smtpAlert != null ? b.smtpAlert : global.get(SMTP_ALERT_VRRP))));
+      result.add(SyncGroupKeywords.build(b, members, trackers.ofGroup(b.trackers), scripts));
     }
     return result;
   }
 
   private List<String> members(SyncGroupBuilder b, Set<String> running, Map<String, String> taken) {
     List<String> members = new ArrayList<>();
-    for (Word word : b.members) {
+    for (Word word : b.concat(MEMBERS)) {
       if (!config.instances.containsKey(word.text())) {
         diagnostics.error(
             word.at(),
@@ -213,7 +192,7 @@ public final class VrrpCompletion {
 
   /** Whether keepalived stops because an interface does not exist and must. */
   public boolean interfaceMissing() {
-    return config.unknownDevice && !global.has(DYNAMIC_INTERFACES);
+    return !context.missingInterfaces().isEmpty() && !global.has(DYNAMIC_INTERFACES);
   }
 
   /** Says that it does. */

@@ -1,80 +1,86 @@
 package dev.sluice.config.read.vrrp;
 
+import static dev.sluice.config.read.vrrp.GarpKeywords.GARP_EXTRA_IF;
+import static dev.sluice.config.read.vrrp.GarpKeywords.VIP_LEASE;
+
+import dev.sluice.config.model.address.RouteSpec;
+import dev.sluice.config.model.address.RuleSpec;
 import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.read.address.AddressLine;
 import dev.sluice.config.read.address.RouteLine;
 import dev.sluice.config.read.address.RuleLine;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
+import dev.sluice.config.table.Setting;
 import dev.sluice.linux.Addresses;
 import java.net.Inet4Address;
+import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
 /** The keywords of {@code vrrp_instance} for what a MASTER holds: addresses, routes, rules. */
-final class AddressRows {
-  private AddressRows() {}
+final class AddressKeywords {
+  static final Block<InstanceBuilder> ROWS = Block.part();
 
-  static void add(Block<InstanceBuilder> table) {
-    table
-        .lines(
-            "virtual_ipaddress",
-            "ADDRESS[/LENGTH] [options]",
-            _ -> {},
-            (b, args) -> address(b, args, false))
+  static {
+    ROWS.lines(
+            "virtual_ipaddress", "ADDRESS[/LENGTH] [options]", (b, args) -> address(b, args, false))
         .meaning(
             "The addresses that the MASTER holds and advertises. If one names another"
                 + " device, that device's failure is a FAULT, unless it has no_track.");
-    table
-        .lines(
+    ROWS.lines(
             "virtual_ipaddress_excluded",
             "ADDRESS[/LENGTH] [options]",
-            _ -> {},
             (b, args) -> address(b, args, true))
         .meaning("Addresses the MASTER holds and does not advertise, of either family.");
-    table
-        .flag("no_virtual_ipaddress", b -> b.noVirtualAddress = true)
-        .since("2.4")
-        .meaning("The instance intentionally has no address.");
-    table
-        .lines(
-            "virtual_routes",
-            "ROUTE",
-            _ -> {},
-            (b, args) -> {
-              RouteLine.Parsed parsed = RouteLine.read(b.trackers.config, args, false);
-              b.trackers.config.unknownDevice |= parsed.unknownDevice();
-              if (parsed.route() != null) {
-                b.routes.add(parsed.route());
-              }
-            })
-        .meaning("Routes that exist while MASTER.");
-    table
-        .lines(
-            "virtual_rules",
-            "RULE",
-            _ -> {},
-            (b, args) -> {
-              RuleLine.Parsed parsed = RuleLine.read(b.trackers.config, args, false);
-              b.trackers.config.unknownDevice |= parsed.unknownDevice();
-              if (parsed.rule() != null) {
-                b.rules.add(parsed.rule());
-              }
-            })
-        .meaning("Routing rules that exist while MASTER.");
-    table
-        .flag("promote_secondaries", b -> b.promoteSecondaries = true)
-        .meaning(
-            "Set the interface's sysctl, so that a secondary address is promoted when the"
-                + " primary is removed.");
+  }
+
+  static final Setting<Boolean> NO_VIRTUAL_IPADDRESS =
+      ROWS.flag("no_virtual_ipaddress")
+          .since("2.4")
+          .meaning("The instance intentionally has no address.");
+
+  private static final Setting<RouteSpec> VIRTUAL_ROUTES =
+      ROWS.list("virtual_routes", "ROUTE", args -> RouteLine.read(args, null))
+          .meaning("Routes that exist while MASTER.");
+
+  private static final Setting<RuleSpec> VIRTUAL_RULES =
+      ROWS.list("virtual_rules", "RULE", args -> RuleLine.read(args, null))
+          .meaning("Routing rules that exist while MASTER.");
+
+  static final Setting<Boolean> PROMOTE_SECONDARIES =
+      ROWS.flag("promote_secondaries")
+          .meaning(
+              "Set the interface's sysctl, so that a secondary address is promoted when the"
+                  + " primary is removed.");
+
+  private AddressKeywords() {}
+
+  /** With the values that were corrected. */
+  static VrrpInstance.Held build(
+      InstanceBuilder b,
+      List<VirtualAddress> addresses,
+      List<VirtualAddress> excluded,
+      boolean accept) {
+    return new VrrpInstance.Held(
+        addresses,
+        excluded,
+        b.repeated,
+        b.all(VIRTUAL_ROUTES),
+        b.all(VIRTUAL_RULES),
+        accept,
+        b.get(VIP_LEASE),
+        GarpKeywords.build(b),
+        b.get(GARP_EXTRA_IF).seconds());
   }
 
   private static void address(InstanceBuilder b, Args args, boolean excluded) {
-    AddressLine.Parsed parsed = AddressLine.read(b.trackers.config, args, false);
+    AddressLine.Parsed parsed = AddressLine.read(args, null);
     if (parsed == null) {
       return;
     }
-    b.trackers.config.unknownDevice |= parsed.unknownDevice();
+
     VirtualAddress address = parsed.address();
     boolean v4 = address.address() instanceof Inet4Address;
     if (!excluded

@@ -3,84 +3,81 @@ package dev.sluice.config.read.track;
 import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.model.track.BfdInstance.Authentication;
 import dev.sluice.config.table.Args;
+import dev.sluice.config.table.Block;
+import dev.sluice.config.table.BlockValues;
+import dev.sluice.config.table.Setting;
 import dev.sluice.config.table.Types;
+import dev.sluice.config.table.Values;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.config.text.Word;
 import dev.sluice.linux.ByteText;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** {@code auth_type} and {@code auth_pass} of a {@code bfd_instance} while they are read. */
-final class BfdAuthenticationLines {
-  private Authentication.@Nullable Type type;
-  private final List<Key> keys = new ArrayList<>();
+/** {@code auth_type} and {@code auth_pass} of a {@code bfd_instance}. */
+final class BfdAuthenticationKeywords {
+  static final Block<Values> ROWS = Block.part();
 
-  /** Where a message about both points. */
-  private @Nullable TextSpan at;
+  private static final Setting<Authentication.Type> BFD_AUTH_TYPE =
+      ROWS.value(
+              "auth_type",
+              Types.oneOf(
+                  Map.of(
+                      "simple", Authentication.Type.SIMPLE,
+                      "md5", Authentication.Type.MD5,
+                      "meticulous_md5", Authentication.Type.METICULOUS_MD5,
+                      "sha1", Authentication.Type.SHA1,
+                      "meticulous_sha1", Authentication.Type.METICULOUS_SHA1)))
+          .since("sluice")
+          .meaning(
+              "The authentication type, which must match the other end; simple sends the"
+                  + " password in clear text. Needs auth_pass.");
+
+  private static final Setting<Key> BFD_AUTH_PASS =
+      ROWS.value(
+              "auth_pass",
+              Types.samples(
+                  Types.text("PASSWORD"),
+                  List.of("s3cret", "s3cret 0", "s3cret 255"),
+                  List.of("s3cret 256", "s3cret x")),
+              BfdAuthenticationKeywords::password)
+          .since("sluice")
+          .secret(Secrecy.VALUE)
+          .meaning(
+              "PASSWORD [KEY_ID]; the ID defaults to 1. At most 16 bytes, or 20 with SHA1."
+                  + " To rotate it, give several lines: the first is sent, and all are accepted.");
 
   private record Key(Authentication.Key key, TextSpan at) {}
 
-  static void declare() {
-    TrackerTables.BFD
-        .rowAt(
-            "auth_type",
-            Types.oneOf(
-                Map.of(
-                    "simple", Authentication.Type.SIMPLE,
-                    "md5", Authentication.Type.MD5,
-                    "meticulous_md5", Authentication.Type.METICULOUS_MD5,
-                    "sha1", Authentication.Type.SHA1,
-                    "meticulous_sha1", Authentication.Type.METICULOUS_SHA1)),
-            (b, v, a) -> {
-              b.authentication.type = v;
-              b.authentication.at = a.line();
-            })
-        .since("sluice")
-        .meaning(
-            "The authentication type, which must match the other end; simple sends the"
-                + " password in clear text. Needs auth_pass.");
-    TrackerTables.BFD
-        .rowAt(
-            "auth_pass",
-            Types.samples(
-                Types.text("PASSWORD"),
-                List.of("s3cret", "s3cret 0", "s3cret 255"),
-                List.of("s3cret 256", "s3cret x")),
-            (b, v, a) -> b.authentication.password(v, a))
-        .since("sluice")
-        .secret(Secrecy.VALUE)
-        .meaning(
-            "PASSWORD [KEY_ID]; the ID defaults to 1. At most 16 bytes, or 20 with SHA1."
-                + " To rotate it, give several lines: the first is sent, and all are accepted.");
-  }
+  private BfdAuthenticationKeywords() {}
 
-  private void password(String password, Args args) {
+  private static @Nullable Key password(Values b, String password, Args args) {
     int id = 1;
     Word word = args.poll();
     if (word != null) {
       if (!word.text().matches("\\d{1,3}") || Integer.parseInt(word.text()) > 255) {
         args.invalid(word, "key-id", "the key ID is not within 0..255", "auth_pass PASSWORD 1");
-        return;
+        return null;
       }
       id = Integer.parseInt(word.text());
     }
-    keys.add(new Key(new Authentication.Key(id, password), args.line()));
-    at = at == null ? args.line() : at;
+    return new Key(new Authentication.Key(id, password), args.line());
   }
 
   /** Whether both lines are there and fit, or neither is. */
-  boolean valid(String session, Diagnostics diagnostics) {
-    Authentication.Type kind = type;
+  static boolean valid(BlockValues b, Diagnostics diagnostics) {
+    String session = b.name;
+    Authentication.Type kind = b.find(BFD_AUTH_TYPE);
+    List<Key> keys = b.all(BFD_AUTH_PASS);
     if (kind == null && keys.isEmpty()) {
       return true;
     }
     if (kind == null || keys.isEmpty()) {
       report(
           diagnostics,
-          at,
+          kind == null ? keys.getFirst().at() : b.lineAt(BFD_AUTH_TYPE),
           session,
           kind == null ? "auth_pass without auth_type" : "auth_type without auth_pass",
           kind == null ? "auth_type sha1" : "auth_pass PASSWORD");
@@ -123,7 +120,10 @@ final class BfdAuthenticationLines {
   }
 
   /** Null: none. Only where {@link #valid}. */
-  @Nullable Authentication build() {
-    return type == null ? null : new Authentication(type, keys.stream().map(Key::key).toList());
+  static @Nullable Authentication build(Values b) {
+    return b.has(BFD_AUTH_TYPE)
+        ? new Authentication(
+            b.get(BFD_AUTH_TYPE), b.all(BFD_AUTH_PASS).stream().map(Key::key).toList())
+        : null;
   }
 }

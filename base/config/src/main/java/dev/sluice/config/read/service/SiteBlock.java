@@ -1,0 +1,159 @@
+package dev.sluice.config.read.service;
+
+import static dev.sluice.config.read.global.GlobalLvsKeywords.LVS_PLANE;
+
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.forwarding.PlaneWish;
+import dev.sluice.config.model.global.Cluster.Director;
+import dev.sluice.config.model.service.LvsSetting;
+import dev.sluice.config.model.service.Site;
+import dev.sluice.config.read.BlockNames;
+import dev.sluice.config.read.ConfigurationBuilder;
+import dev.sluice.config.table.Args;
+import dev.sluice.config.table.Block;
+import dev.sluice.config.table.Context;
+import dev.sluice.config.text.ExpandedText;
+import dev.sluice.config.text.TextSpan;
+import dev.sluice.config.text.Word;
+import java.net.InetAddress;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Decides which {@code site} block is this director's, and what follows from it in a cluster. */
+public final class SiteBlock {
+  /** With these, a director accepts the connections that routers move to it. */
+  private static final List<String> ANNOUNCED_SETTINGS = List.of("sloppy_tcp", "schedule_icmp");
+
+  private SiteBlock() {}
+
+  /** Adds the block to those of the outermost level. */
+  public static void add(Block<ConfigurationBuilder> root) {
+    root.block("site", "NAME", SiteBuilder.TABLE, SiteBlock::open, SiteBlock::close)
+        .since("sluice")
+        .meaning(
+            "The data centre of this director: its own servers, and when to use other sites. A cluster with sites may have one block for each.");
+  }
+
+  private static @Nullable SiteBuilder open(ConfigurationBuilder config, Args args) {
+    Word name = BlockNames.claim(config.clusterSites.keySet(), args, "site");
+    if (name == null) {
+      return null;
+    }
+    if (!Site.isName(name.text())) {
+      args.diagnostics()
+          .error(
+              name.at(),
+              "site-name",
+              "'" + name.text() + "' is not a name of a site",
+              "the block is skipped",
+              "up to " + Site.LONGEST_NAME + " letters, digits, dots, dashes and underscores");
+      return null;
+    }
+    Collection<String> sites = args.context().reader().id().sites();
+    if (!sites.isEmpty() && !sites.contains(name.text())) {
+      args.diagnostics()
+          .error(
+              name.at(),
+              "unknown-site",
+              "no director of the cluster block is in site " + name.text(),
+              "the block is skipped",
+              "use one of " + String.join(", ", new LinkedHashSet<>(sites)));
+      return null;
+    }
+    if (config.site != null) {
+      args.diagnostics()
+          .error(
+              name.at(),
+              "second-site",
+              "this director is in site " + config.site.name() + " already",
+              "the block is skipped",
+              "other sites need no block; in a file for all of them, name each director's site in the cluster block");
+      return null;
+    }
+    return new SiteBuilder(name.text(), name.at());
+  }
+
+  /**
+   * Gives the configuration the {@code site} block and the settings of one director.
+   *
+   * @param at the {@code cluster} block
+   */
+  public static void expand(
+      ConfigurationBuilder config,
+      String site,
+      List<Director> directors,
+      TextSpan at,
+      Context context) {
+    ExpandedText text = context.reader().expanded();
+    Map<String, List<Net>> written = new HashMap<>();
+    config.clusterSites.forEach((name, block) -> {
+      written.put(name, block.networks());
+      if (!name.equals(site)) {
+        text.omitBlock(block);
+      }
+    });
+    SiteBuilder block = config.clusterSites.get(site);
+    if (block == null) {
+      block = new SiteBuilder(site, at);
+      text.addBlock(block, "site " + site);
+    }
+    var networks = new SiteNetworks(directors, written);
+    boolean isWritten = !block.networks().isEmpty();
+    if (!isWritten) {
+      block.useNetworks(networks.of(site), context);
+    }
+    List<String> otherSites =
+        directors.stream()
+            .map(d -> Objects.requireNonNull(d.site()))
+            .filter(name -> !name.equals(site))
+            .distinct()
+            .toList();
+    Set<InetAddress> announced = config.announce == null ? Set.of() : config.announce.addresses();
+    config.siteDefaults =
+        new SiteDefaults(
+            apply(block, config),
+            isWritten || otherSites.isEmpty(),
+            otherSites.stream().flatMap(name -> networks.of(name).stream()).toList(),
+            networks.overlap(),
+            announced,
+            config.global.get(LVS_PLANE) == PlaneWish.IPVS);
+    if (!announced.isEmpty()) {
+      addSettings(config, text);
+    }
+  }
+
+  private static void addSettings(ConfigurationBuilder config, ExpandedText text) {
+    List<String> missing =
+        ANNOUNCED_SETTINGS.stream()
+            .filter(name -> config.lvsSettings.stream().noneMatch(s -> s.name().equals(name)))
+            .toList();
+    if (!missing.isEmpty()) {
+      text.addBlock(config.lvsSettings, "lvs_settings");
+    }
+    for (String name : missing) {
+      config.lvsSettings.add(new LvsSetting(name, 1));
+      text.addDefault(config.lvsSettings, name + " 1");
+    }
+  }
+
+  private static void close(ConfigurationBuilder config, SiteBuilder block, Context context) {
+    if (context.reader().id().sites().isEmpty()) {
+      apply(block, config);
+    } else {
+      config.clusterSites.put(block.name, block);
+    }
+  }
+
+  /** Makes a block the director's site. */
+  private static Site apply(SiteBuilder block, ConfigurationBuilder config) {
+    config.siteAt = block.at;
+    config.site = block.build();
+    return config.site;
+  }
+}

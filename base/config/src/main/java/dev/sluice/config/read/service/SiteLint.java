@@ -1,0 +1,126 @@
+package dev.sluice.config.read.service;
+
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.service.PoolPolicy.Share;
+import dev.sluice.config.model.service.Site;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.config.read.ConfigurationBuilder;
+import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.text.TextSpan;
+import dev.sluice.linux.Addresses;
+import java.math.BigInteger;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Warnings about the block {@code site}. */
+public final class SiteLint {
+  private SiteLint() {}
+
+  /** Warns of what the rest of the file means for the site. */
+  public static void run(ConfigurationBuilder config, Configuration in, Diagnostics diagnostics) {
+    Site site = in.site();
+    if (site == null || config.siteAt == null) {
+      return;
+    }
+    if (site.backup() && in.announce() == null) {
+      diagnostics.lint(
+          config.siteAt,
+          "site-backup",
+          "site " + site.name() + " is a backup, and no address is announced",
+          "backup has no effect",
+          "an announce block; with DNS, the name server has the order of sites");
+    }
+    for (Net network : site.tiers().networks()) {
+      byte[] address = network.address().getAddress();
+      int lowest = new BigInteger(1, address).getLowestSetBit();
+      if (lowest >= 0 && lowest < 8 * address.length - network.bits()) {
+        diagnostics.lint(
+            config.siteAt,
+            "site-network",
+            "network " + network + " of site " + site.name() + " has host bits set",
+            "only the first " + network.bits() + " bits count",
+            "correct the length, or write the network's first address");
+      }
+    }
+    List<VirtualServer> all =
+        Stream.concat(
+                in.virtualServers().stream(), in.selectedServices().stream().map(s -> s.service()))
+            .toList();
+    if (config.siteDefaults != null) {
+      lintUnplaced(config.siteDefaults, all, config.siteAt, diagnostics);
+    }
+    List<VirtualServer> written = all.stream().filter(s -> s.sources().isEmpty()).toList();
+    Share quorum = site.tiers().quorum();
+    List<VirtualServer> small =
+        written.stream()
+            .filter(s -> !quorum.percent() && own(site, s) > 0 && own(site, s) < quorum.value())
+            .toList();
+    if (!small.isEmpty()) {
+      diagnostics.lint(
+          config.siteAt,
+          "site-quorum",
+          "quorum "
+              + quorum
+              + " of site "
+              + site.name()
+              + " is more than the number of its own servers, "
+              + own(site, small.getFirst())
+              + ", in virtual_server "
+              + first(small),
+          "the site has its quorum there while all of its own servers are alive",
+          "a lower quorum, or a percentage");
+    }
+    List<VirtualServer> foreign = written.stream().filter(s -> own(site, s) == 0).toList();
+    if (!foreign.isEmpty()) {
+      diagnostics.lint(
+          config.siteAt,
+          "site-without-servers",
+          "no real_server of virtual_server "
+              + first(foreign)
+              + " is in a network of site "
+              + site.name(),
+          "the site never has its quorum there",
+          "network NET for each network of the site's own servers");
+    }
+  }
+
+  private static void lintUnplaced(
+      SiteDefaults defaults, List<VirtualServer> services, TextSpan at, Diagnostics diagnostics) {
+    Site site = defaults.own();
+    List<Net> own = site.tiers().networks();
+    String overlap = defaults.overlap();
+    services.stream()
+        .flatMap(service -> service.realServers().stream())
+        .filter(real -> !defaults.isPlaced(real.address()))
+        .findFirst()
+        .ifPresent(real ->
+            diagnostics.lint(
+                at,
+                "server-without-site",
+                "%sthe directors' addresses do not tell whether real_server %s is in site %s"
+                    .formatted(
+                        overlap == null ? "" : overlap + ": ",
+                        Addresses.text(real.address()),
+                        site.name()),
+                own.isEmpty()
+                    ? "all servers count as this site's own"
+                    : "only servers in "
+                        + own.stream().map(Net::toString).collect(Collectors.joining(", "))
+                        + " count as this site's own",
+                (overlap == null ? "" : "correct a misspelled site, or ")
+                    + "name the networks of each site's servers: site "
+                    + site.name()
+                    + " { network NET }"));
+  }
+
+  private static long own(Site site, VirtualServer service) {
+    return service.realServers().stream().filter(r -> site.tiers().owns(r.address())).count();
+  }
+
+  private static String first(List<VirtualServer> services) {
+    return services.getFirst().key()
+        + (services.size() == 1 ? "" : " (and " + (services.size() - 1) + " more)");
+  }
+}
