@@ -20,7 +20,7 @@ from network import ip
 TABLE = [layout for layout in LAYOUTS if layout.quick or not QUICK]
 VMXNET3_HAS_XDP = [int(number) for number in re.findall(r"\d+", os.uname().release)] >= [6, 6]
 XDP_CARDS: tuple[str, ...] = () if QUICK else ("xigb", "xvmx") if VMXNET3_HAS_XDP else ("xigb",)
-COUNTER_ROW_BYTES = 48 * 16384
+COUNTER_ROW_BYTES = 48 * 2048
 director = Director("director")
 standby = Director("standby")
 failures: list[str] = []
