@@ -120,6 +120,15 @@ static __always_inline int is_handshake(const struct migrated_conn *h)
 }
 
 /*
+ * How much newer than its connection's end a copy may look. It carries an age, so its time in the link's queue makes
+ * it younger. In a handover, peers send our own handshakes of the last 4 s back, behind their whole table.
+ */
+static __always_inline __s32 lag_of(const struct migrated_conn *h)
+{
+	return config.settle * (h->kind == MIGRATED_RECORDED && config.knobs & KNOB_AWAITING ? 10 : 1);
+}
+
+/*
  * Has a peer's handshake been completed here, and perhaps been closed, about when the peer heard of it? In a handover
  * both directors send, so the copy of an established connection may cross its end, too.
  */
@@ -132,7 +141,7 @@ __noinline int has_opened(struct flow *f, struct migrated_conn *h)
 	if (!c || (crossing && is_active(state_of(meta))))
 		return 0;
 	return !is_template(h->state) && (meta & REAL_MASK) == h->real && !is_orphan(c, meta, f->now) &&
-	       (__s32)(f->since - READ(c->seen)) <= (__s32)config.settle;
+	       (__s32)(f->since - READ(c->seen)) <= lag_of(h);
 }
 
 /*

@@ -420,7 +420,12 @@ class RecordsTest {
       assertThat(r.master.plane.connectionStore().enter(echo).taken()).isOne();
       assertThat(states(r.master)).isEqualTo(closing);
 
-      r.master.plane.setClock(1001);
+      r.master.plane.awaitConnections(true);
+      r.master.plane.setClock(1003);
+      assertThat(r.master.plane.connectionStore().enter(echo).taken()).isOne();
+      assertThat(states(r.master)).as("after a long way, in a handover").isEqualTo(closing);
+
+      r.master.plane.awaitConnections(false);
       assertThat(r.master.plane.connectionStore().enter(echo).taken()).isOne();
       assertThat(r.master.plane.connectionStore().halfOpen()).as("a later one is new").hasSize(1);
     });
