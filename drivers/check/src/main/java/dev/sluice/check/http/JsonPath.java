@@ -110,7 +110,8 @@ final class JsonPath {
       } catch (JacksonException e) {
         // The library's messages quote the server's text.
         var at = e.getLocation() == null ? parser.currentLocation() : e.getLocation();
-        throw new NotJson("no value", at.getCharOffset());
+        long offset = at.getCharOffset();
+        throw new NotJson(offset == 0 ? "no value" : "unexpected text", offset);
       }
     }
   }
