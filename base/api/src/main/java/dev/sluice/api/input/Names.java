@@ -1,6 +1,6 @@
 package dev.sluice.api.input;
 
-import dev.sluice.api.Suggestion;
+import dev.sluice.linux.Suggestion;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
