@@ -341,6 +341,15 @@ class ArchitectureTest {
     slices().matching("dev.sluice.(**)").should().beFreeOfCycles().check(classesOf(module));
   }
 
+  @Test
+  void theModelDoesNotKnowHowItIsRead() {
+    noClasses()
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("dev.sluice.config.read..", "dev.sluice.config.table..")
+        .check(classesOf("config.model"));
+  }
+
   /** Rows are static fields: in a cycle of classes, one may be read before it is set. */
   @Test
   void noCyclesBetweenTheClassesThatReadTheConfiguration() {

@@ -3,6 +3,7 @@ package dev.sluice.daemon;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.request.DaemonApi;
 import dev.sluice.check.CheckEngine;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.global.GlobalDefs;
@@ -180,7 +181,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   private void first(@Nullable LoadResult loaded) throws StartException {
     Path file = options.configFile();
     if (file == null || loaded == null) {
-      begin(Configuration.empty(), configuration::applyNothing);
+      begin(EmptyConfiguration.get(), configuration::applyNothing);
       awaitFirstPlane();
       if (options.demandsPlane()) {
         needPlane();

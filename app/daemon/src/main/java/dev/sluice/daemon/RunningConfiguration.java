@@ -1,5 +1,6 @@
 package dev.sluice.daemon;
 
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.script.ScriptUser;
@@ -29,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 final class RunningConfiguration {
   private final RunOptions options;
   private final Subsystems parts;
-  private Configuration running = Configuration.empty();
-  private ServicePlan written = ServicePlan.of(Configuration.empty(), false, false);
+  private Configuration running = EmptyConfiguration.get();
+  private ServicePlan written = ServicePlan.of(EmptyConfiguration.get(), false, false);
   private @Nullable LoadResult loaded;
   private KeyFiles keys = KeyFiles.NONE;
 

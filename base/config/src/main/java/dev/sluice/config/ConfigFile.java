@@ -153,7 +153,7 @@ public final class ConfigFile {
     if (!open.test(reader)) {
       last = reader.filesRead()::edited;
       return new LoadResult(
-          Configuration.empty(), diagnostics.list(), diagnostics.verdict(), Positions.none());
+          EmptyConfiguration.get(), diagnostics.list(), diagnostics.verdict(), Positions.none());
     }
     Context context = new Context(environment, diagnostics, reader, interfaces);
     Configuration configuration;
@@ -172,7 +172,7 @@ public final class ConfigFile {
       onIpvs = loaded.onIpvs();
     } catch (RuntimeException e) {
       // A defect of ours must not stop a running daemon: it keeps the configuration it has.
-      configuration = Configuration.empty();
+      configuration = EmptyConfiguration.get();
       services = UnchangedServices.none();
       diagnostics.add(
           Diagnostic.Severity.FATAL,

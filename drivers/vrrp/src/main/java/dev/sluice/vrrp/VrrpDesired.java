@@ -1,5 +1,6 @@
 package dev.sluice.vrrp;
 
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.StaticObjects;
 import dev.sluice.config.model.global.GlobalDefs;
@@ -77,8 +78,8 @@ public record VrrpDesired(
         syncGroups,
         scripts,
         startupDelay,
-        Configuration.empty().global(),
-        Configuration.empty().process(),
+        EmptyConfiguration.get().global(),
+        EmptyConfiguration.get().process(),
         List.of(),
         StaticObjects.none());
   }

@@ -1,5 +1,6 @@
 package dev.sluice.dbus;
 
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.global.GlobalDefs;
 import java.io.IOException;
@@ -25,7 +26,7 @@ public final class Bus implements AutoCloseable {
   private final Methods methods;
   private final AtomicLong changes = new AtomicLong();
   private volatile States states = new States(-1, Map.of());
-  private volatile ObjectTree tree = ObjectTree.of(Configuration.empty());
+  private volatile ObjectTree tree = ObjectTree.of(EmptyConfiguration.get());
 
   /** Before the last reload: the end of an instance is told after it. */
   private ObjectTree before = tree;

@@ -1,6 +1,7 @@
 package dev.sluice.cli.doctor;
 
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.diagnose.firewall.FirewallRule;
@@ -43,7 +44,7 @@ final class ForwardingCheck {
   static List<Finding> examine(HostFacts facts, List<ForwardedService> services, boolean ipvs) {
     var check = new ForwardingCheck(facts, services);
     Configuration configuration =
-        Objects.requireNonNullElseGet(facts.configuration(), Configuration::empty);
+        Objects.requireNonNullElseGet(facts.configuration(), EmptyConfiguration::get);
     var rules = new MachineRules(configuration, facts.kernel(), ipvs);
     check.apply(rules, false);
     check.apply(rules, true);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.diagnose.firewall.DroppingChain;
 import java.net.InetAddress;
@@ -54,7 +55,7 @@ class AdvertsCheckTest {
           assertThat(finding.remedy())
               .isEqualTo(INPUT.remedy() + " # and in the saved firewall rules");
         });
-    assertThat(AdvertsCheck.examine(null, Configuration.empty(), _ -> List.of(INPUT))).isEmpty();
+    assertThat(AdvertsCheck.examine(null, EmptyConfiguration.get(), _ -> List.of(INPUT))).isEmpty();
   }
 
   @Test

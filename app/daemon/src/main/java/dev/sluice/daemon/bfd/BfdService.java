@@ -4,6 +4,7 @@ import dev.sluice.bfd.BfdDesired;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.bfd.BfdSnapshot;
 import dev.sluice.bfd.driver.BfdDriver;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.track.BfdInstance;
 import dev.sluice.config.model.vrrp.VrrpInstance;
@@ -44,7 +45,7 @@ public final class BfdService implements BfdSource, AutoCloseable {
   private final SessionListener follower;
   private final Routers routers;
   private final SessionStandings standings;
-  private volatile Configuration running = Configuration.empty();
+  private volatile Configuration running = EmptyConfiguration.get();
   private boolean reconfigured;
   private volatile @Nullable BfdDriver driver;
 

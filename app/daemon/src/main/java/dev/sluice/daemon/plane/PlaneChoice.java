@@ -4,6 +4,7 @@ import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.PlaneWish;
@@ -39,7 +40,7 @@ public final class PlaneChoice implements PlaneFactory {
   private final @Nullable Kind before;
 
   private final Map<PlaneWish, PlaneDecision> decided = new EnumMap<>(PlaneWish.class);
-  private volatile Configuration configuration = Configuration.empty();
+  private volatile Configuration configuration = EmptyConfiguration.get();
 
   /** That of the plane that forwards; null: none does yet. */
   private volatile @Nullable PlaneDecision settled;

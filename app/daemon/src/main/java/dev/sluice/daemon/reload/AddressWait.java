@@ -3,9 +3,9 @@ package dev.sluice.daemon.reload;
 import dev.sluice.api.ExitCode;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigFile;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.OwnAddress;
-import dev.sluice.config.model.Configuration;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.process.StartException;
 import dev.sluice.linux.Diagnosis;
@@ -94,7 +94,7 @@ public final class AddressWait {
   private static Optional<String> unaddressed(LoadResult loaded) {
     return Optional.ofNullable(
             SecondMaster.refusal(
-                Configuration.empty(), loaded.configuration(), new ClusterNetwork()))
+                EmptyConfiguration.get(), loaded.configuration(), new ClusterNetwork()))
         .map(Diagnosis::sentence);
   }
 

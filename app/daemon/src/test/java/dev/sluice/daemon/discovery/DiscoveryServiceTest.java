@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
-import dev.sluice.config.model.Configuration;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.daemon.DamagedFiles;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.discovery.ServerHealth;
@@ -33,7 +33,7 @@ class DiscoveryServiceTest {
 
   private List<String> atTheNextStart() {
     return new DiscoveryService(state, Runnable::run, _ -> {}, _ -> ServerHealth.UNKNOWN, () -> {})
-        .over(FILE, ServicePlan.of(Configuration.empty(), false, true)).pools().values().stream()
+        .over(FILE, ServicePlan.of(EmptyConfiguration.get(), false, true)).pools().values().stream()
             .flatMap(service -> service.realServers().stream())
             .map(real -> Addresses.endpoint(real.address(), real.port()))
             .toList();

@@ -9,7 +9,7 @@ import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.api.override.ServiceOverrides;
-import dev.sluice.config.model.Configuration;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.daemon.DamagedFiles;
 import dev.sluice.director.Director;
@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Changes that come from outside, and their file. */
 class OverrideKeeperTest {
-  private static final ServicePlan FILE = ServicePlan.of(Configuration.empty(), false, true);
+  private static final ServicePlan FILE = ServicePlan.of(EmptyConfiguration.get(), false, true);
   private static final String BLOCK =
       "virtual_server 192.0.2.9 80 {\n protocol TCP\n %s\n real_server 10.0.0.5 80 {\n %s\n }\n}\n";
 
@@ -53,7 +53,9 @@ class OverrideKeeperTest {
 
     Node(boolean ipvs) {
       this.ipvs = ipvs;
-      give(new Input.Configured(Configuration.empty(), FILE, Map.of(), Environment.booted("lb1")));
+      give(
+          new Input.Configured(
+              EmptyConfiguration.get(), FILE, Map.of(), Environment.booted("lb1")));
     }
 
     private void give(Input input) {

@@ -17,8 +17,6 @@ import dev.sluice.config.model.track.TrackerDefs;
 import dev.sluice.config.model.vrrp.GarpGroup;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
-import dev.sluice.config.read.global.DaemonKeywords;
-import dev.sluice.config.read.global.GlobalTable;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -134,27 +132,5 @@ public record Configuration(
   public boolean hasSyncDaemon() {
     return global.lvs().syncDaemon() != null
         || vrrpInstances.stream().anyMatch(i -> i.link().syncDaemonInterface() != null);
-  }
-
-  /** The configuration of a daemon that was started without a file: the keywords' defaults. */
-  public static Configuration empty() {
-    return new Configuration(
-        GlobalTable.EMPTY,
-        DaemonKeywords.EMPTY,
-        List.of(),
-        List.of(),
-        TrackerDefs.none(),
-        List.of(),
-        StaticObjects.none(),
-        List.of(),
-        List.of(),
-        LvsDefs.none(),
-        null,
-        null,
-        null,
-        null,
-        List.of(),
-        null,
-        null);
   }
 }

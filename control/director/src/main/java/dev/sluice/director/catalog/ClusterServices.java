@@ -1,5 +1,6 @@
 package dev.sluice.director.catalog;
 
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.CarriedAddresses;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.VirtualAddress;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The services of a Kubernetes cluster, and what they add to the configuration of the file. */
 public final class ClusterServices {
-  private Configuration file = Configuration.empty();
+  private Configuration file = EmptyConfiguration.get();
   private Input.Kubernetes known = Input.Kubernetes.NONE;
   private Set<InetAddress> addresses = Set.of();
   private Configuration carrying = file;

@@ -1,6 +1,6 @@
 package dev.sluice.director.catalog;
 
-import dev.sluice.config.model.Configuration;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.plan.NameLookup;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServiceSources {
 
-  private ServicePlan file = ServicePlan.of(Configuration.empty(), false, false);
+  private ServicePlan file = ServicePlan.of(EmptyConfiguration.get(), false, false);
   private Map<VirtualServer.Key, VirtualServer> discovered = Map.of();
   private final ClusterServices cluster = new ClusterServices();
   private Overrides overrides = Overrides.NONE;

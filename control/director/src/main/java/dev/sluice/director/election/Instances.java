@@ -3,6 +3,7 @@ package dev.sluice.director.election;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.address.AddressTable;
@@ -50,7 +51,7 @@ public final class Instances {
   private final Readiness readiness;
   private final QuorumTracking quorums;
   private final Outbox out;
-  private Configuration configuration = Configuration.empty();
+  private Configuration configuration = EmptyConfiguration.get();
   private Map<String, PlaneNeed> needs = Map.of();
   private VrrpHolds holds = VrrpHolds.NONE;
   private VrrpStatus status = VrrpStatus.NONE;

@@ -1,6 +1,6 @@
 package dev.sluice.director.testing;
 
-import dev.sluice.config.model.Configuration;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.NameLookup;
@@ -70,7 +70,7 @@ public final class Blocks {
 
   /** For parts that are tested without a director. */
   public static NameLookup noNames() {
-    return NameLookup.of(Configuration.empty());
+    return NameLookup.of(EmptyConfiguration.get());
   }
 
   /** The same blocks, in which {@link #WEB} is "shop" and {@link #ONE} is "web1". */

@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.toMap;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.Diagnostic;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.VirtualAddress;
@@ -174,7 +175,7 @@ final class TestRouter implements AutoCloseable {
     private final List<UnicastPeer> peers = new ArrayList<>();
     private final List<TrackedInterface> interfaces = new ArrayList<>();
     private final List<TrackedScript> scripts = new ArrayList<>();
-    private GarpSettings garp = Configuration.empty().global().vrrp().announcing().garp();
+    private GarpSettings garp = EmptyConfiguration.get().global().vrrp().announcing().garp();
 
     static Conf of(int priority) {
       Conf conf = new Conf();

@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.machine;
 
-import dev.sluice.config.model.Configuration;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.vrrp.GarpSettings;
 import dev.sluice.vrrp.VrrpState;
 import java.net.Inet4Address;
@@ -29,7 +29,7 @@ final class SampleInstances {
     private boolean higherPrioSendAdvert;
     private boolean group;
     private boolean unicast;
-    private GarpSettings garp = Configuration.empty().global().vrrp().announcing().garp();
+    private GarpSettings garp = EmptyConfiguration.get().global().vrrp().announcing().garp();
     private boolean fastRelease;
     private boolean fastRelief;
     private boolean nopreemptStrict;

@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.simulation;
 
-import dev.sluice.config.model.Configuration;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.vrrp.machine.InstanceSettings;
 import dev.sluice.vrrp.machine.VrrpRouter.GroupSpec;
@@ -126,7 +126,7 @@ final class ClusterScenarios {
               higherPrioSendAdvert,
               grouped,
               unicast,
-              Configuration.empty().global().vrrp().announcing().garp(),
+              EmptyConfiguration.get().global().vrrp().announcing().garp(),
               // The skew is for more than two.
               fastRelease && count == 2,
               false,

@@ -1,5 +1,6 @@
 package dev.sluice.diagnose.machine;
 
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.DirectorView;
@@ -44,7 +45,7 @@ final class ObstacleSearch {
   private final Kernel kernel;
   private final DeadHops dead = new DeadHops();
   private final StrandedClients stranded;
-  private Configuration configuration = Configuration.empty();
+  private Configuration configuration = EmptyConfiguration.get();
   private MasterRoutes routes = new MasterRoutes(configuration);
   private boolean started;
   private Pass last;

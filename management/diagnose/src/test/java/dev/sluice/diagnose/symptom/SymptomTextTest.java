@@ -3,7 +3,7 @@ package dev.sluice.diagnose.symptom;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.status.SymptomKind;
-import dev.sluice.config.model.Configuration;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
@@ -301,6 +301,6 @@ class SymptomTextTest {
   }
 
   private static Explanation explain(Symptom sign, NetworkContext scene) {
-    return SymptomText.of(sign, scene, NameLookup.of(Configuration.empty()));
+    return SymptomText.of(sign, scene, NameLookup.of(EmptyConfiguration.get()));
   }
 }

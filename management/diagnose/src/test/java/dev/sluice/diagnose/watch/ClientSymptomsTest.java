@@ -2,7 +2,7 @@ package dev.sluice.diagnose.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.Configuration;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
@@ -53,7 +53,7 @@ class ClientSymptomsTest {
           _ -> fromCluster,
           (_, _) -> null,
           _ -> null,
-          () -> NameLookup.of(Configuration.empty()));
+          () -> NameLookup.of(EmptyConfiguration.get()));
   private Handshakes totals = totals(3, 3);
   private boolean returnsIcmp = true;
   private long second;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.testing.ProblemLifecycle;
-import dev.sluice.config.model.Configuration;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
@@ -31,7 +31,7 @@ class LocalPortWatchTest {
   private final List<JournalEvent> reported = new ArrayList<>();
   private final LocalPortWatch watch = new LocalPortWatch(reported::add);
 
-  private final NameLookup names = NameLookup.of(Configuration.empty());
+  private final NameLookup names = NameLookup.of(EmptyConfiguration.get());
 
   private void look(long used) {
     watch.look(

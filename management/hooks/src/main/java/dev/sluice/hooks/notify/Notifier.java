@@ -1,5 +1,6 @@
 package dev.sluice.hooks.notify;
 
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.director.event.JournalEvent;
@@ -19,7 +20,7 @@ public final class Notifier implements Consumer<JournalEvent>, AutoCloseable {
   private final NotifyScriptRunner scripts;
   private final Fifos fifos;
   private final Mailer mailer;
-  private volatile NotificationRules notices = new NotificationRules(Configuration.empty());
+  private volatile NotificationRules notices = new NotificationRules(EmptyConfiguration.get());
 
   /** Provides all present states; asked from any thread. */
   public interface States {

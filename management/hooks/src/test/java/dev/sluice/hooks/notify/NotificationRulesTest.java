@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
@@ -209,7 +210,7 @@ class NotificationRulesTest {
 
   @Test
   void servicesAndRealServers() {
-    NotificationRules notices = new NotificationRules(Configuration.empty());
+    NotificationRules notices = new NotificationRules(EmptyConfiguration.get());
     var real = new RealKey(InetAddress.ofLiteral("10.0.0.11"), 8080);
     assertThat(
             lines(
@@ -266,7 +267,7 @@ class NotificationRulesTest {
         .containsExactly("RS [10.0.0.11]:none:0 [marks]:0 DOWN", "VS [marks]:0 DOWN");
     assertThat(upAndDown(notices, VirtualServer.Key.ofMark(7, 4), new RealKey(server, 0)))
         .containsExactly("RS [10.0.0.11]:none:0 FWM 7 DOWN", "VS FWM 7 DOWN");
-    assertThat(upAndDown(notices.next(Configuration.empty()), SERVICE, new RealKey(server, 80)))
+    assertThat(upAndDown(notices.next(EmptyConfiguration.get()), SERVICE, new RealKey(server, 80)))
         .as("removed by a reload")
         .contains("VS [front]:0 DOWN");
   }

@@ -7,7 +7,7 @@ import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.testing.Samples;
-import dev.sluice.config.model.Configuration;
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
@@ -23,7 +23,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class SymptomReportsTest {
-  private static final NameLookup NO_NAMES = NameLookup.of(Configuration.empty());
+  private static final NameLookup NO_NAMES = NameLookup.of(EmptyConfiguration.get());
   private static final List<ActiveSymptom> BOTH =
       List.of(returning("10.0.0.11"), returning("10.0.0.12"));
 
