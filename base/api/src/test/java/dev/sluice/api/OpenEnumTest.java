@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
+import dev.sluice.api.rollout.RolloutAnswer;
+import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.api.status.InstanceState;
 import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.SiteCondition;
@@ -20,6 +22,9 @@ class OpenEnumTest {
     assertThat(Api.toJson(group)).isEqualTo(json);
     assertThat(Api.from(StatusReport.SyncGroup.class, json)).isEqualTo(group);
     assertThat(Api.toJson(Serving.BY_MARK)).isEqualTo("\"by_mark\"");
+    var rollout =
+        new RolloutAnswer(RolloutResult.ROLLED_BACK, List.of(), List.of(), List.of(), List.of());
+    assertThat(Api.toJson(rollout)).startsWith("{\"result\":\"rolled_back\",");
   }
 
   @Test

@@ -25,6 +25,9 @@ public record CheckOutcome(
     long totalNanos,
     Failure failure) {
 
+  /** How the evidence begins if connecting timed out; {@code sluice why} looks for it. */
+  public static final String CONNECT_TIMEOUT = "no connection within ";
+
   /** The kinds of failure that rules tell apart. */
   public enum Failure {
     /** Nothing listens on the port. */

@@ -336,7 +336,7 @@ final class ConnectionAttempt extends LoopAttempt {
 
   private void late() {
     if (!connected) {
-      end(false, "no connection within " + Durations.duration(target.timeout().toNanos()));
+      end(false, CheckOutcome.CONNECT_TIMEOUT + Durations.duration(target.timeout().toNanos()));
       return;
     }
     if (finDue && socket != null) {

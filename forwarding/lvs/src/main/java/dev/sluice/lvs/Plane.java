@@ -102,13 +102,20 @@ public interface Plane extends ForwardingPlane, SharingPlane, InspectedPlane, Au
    *
    * @param reals the servers that are missing; empty: the service itself, or what was to change
    * @param reason which room is full, and the remedy
+   * @param growing it only waits for a larger plane
    */
-  record LeftOut(VirtualServer.Key service, List<ServiceTable.RealKey> reals, String reason) {
+  record LeftOut(
+      VirtualServer.Key service, List<ServiceTable.RealKey> reals, String reason, boolean growing) {
     /** The reason while {@link #isGrowing}. */
     public static final String GROWING = "a larger plane is being prepared";
 
     public LeftOut {
       reals = List.copyOf(reals);
+    }
+
+    /** One for which no larger plane is being prepared. */
+    public LeftOut(VirtualServer.Key service, List<ServiceTable.RealKey> reals, String reason) {
+      this(service, reals, reason, false);
     }
   }
 
@@ -252,6 +259,12 @@ public interface Plane extends ForwardingPlane, SharingPlane, InspectedPlane, Au
    *     VLAN, macvlan, bond or bridge needs a hook of its own, whatever is below it
    */
   record Attachment(String name, int index, @Nullable String hook, String reason, boolean refused) {
+    /** How the reason begins if the wanted hook, which follows, could not be used. */
+    public static final String INSTEAD_OF = "instead of ";
+
+    /** How the reason begins if only an earlier daemon has chosen the hook. */
+    public static final String INHERITED = "inherited";
+
     /** One that has a hook, or needs none. */
     public Attachment(String name, int index, @Nullable String hook, String reason) {
       this(name, index, hook, reason, false);

@@ -9,6 +9,7 @@ public final class PlaneException extends RuntimeException {
 
   private final String fact;
   private final String remedy;
+  private final boolean tableFull;
 
   /** With the kernel's own refusal as cause. */
   public PlaneException(String message, Throwable cause) {
@@ -22,9 +23,24 @@ public final class PlaneException extends RuntimeException {
 
   /** With a remedy. */
   public PlaneException(Diagnosis diagnosis, @Nullable Throwable cause) {
+    this(diagnosis, cause, false);
+  }
+
+  private PlaneException(Diagnosis diagnosis, @Nullable Throwable cause, boolean tableFull) {
     super(diagnosis.sentence(), cause);
     fact = diagnosis.fact();
     remedy = diagnosis.remedy();
+    this.tableFull = tableFull;
+  }
+
+  /** A table has no room. */
+  public static PlaneException tableFull(String message) {
+    return new PlaneException(Diagnosis.of(message), null, true);
+  }
+
+  /** Whether a plane with larger tables could do it. */
+  public boolean isTableFull() {
+    return tableFull;
   }
 
   /** The message in its parts. */

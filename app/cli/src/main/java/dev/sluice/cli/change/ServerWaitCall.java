@@ -60,7 +60,7 @@ final class ServerWaitCall {
           .complain(
               answer.futile()
                   ? reason
-                  : reason.endsWith(" left")
+                  : reason.endsWith(ServerWaitAnswer.LEFT)
                       ? reason + " at the deadline"
                       : "at the deadline: " + reason);
     }

@@ -4,6 +4,7 @@ import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.doctor.HostFacts.Device;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.lvs.Permanent;
+import dev.sluice.lvs.Plane.Attachment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -48,10 +49,10 @@ final class HookCheck {
   private void actual(Device device, StatusReport.Interface state) {
     String name = device.name();
     String hook = state.hook();
-    boolean fellBack = state.reason().startsWith("instead of xdp");
+    boolean fellBack = state.reason().startsWith(Attachment.INSTEAD_OF + "xdp");
     if (hook == null) {
       findings.add(Finding.ok(name, describe(device, "not attached: " + state.reason())));
-    } else if (state.reason().startsWith("inherited")) {
+    } else if (state.reason().startsWith(Attachment.INHERITED)) {
       findings.add(
           Finding.warn(
               name,

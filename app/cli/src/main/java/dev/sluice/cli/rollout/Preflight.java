@@ -1,5 +1,6 @@
 package dev.sluice.cli.rollout;
 
+import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.FileSet;
 import dev.sluice.api.rollout.FileText;
@@ -7,6 +8,7 @@ import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.config.diff.ConfigurationChanges;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -23,7 +25,7 @@ final class Preflight {
   static final String FORCE = "--force (which also keeps a file whose trial fails)";
 
   /** How a daemon words a refusal that can be overridden. */
-  private static final String DAEMONS_OFFER = "'sluice apply --force'";
+  private static final String DAEMONS_OFFER = ReloadAnswer.forceCommand("apply");
 
   private final Goal goal;
   private final List<Member> members;
@@ -251,7 +253,8 @@ final class Preflight {
     boolean forgotten =
         keepsNone
             && preview.strays().stream().anyMatch(running::contains)
-            && preview.changes().stream().anyMatch(change -> change.contains(" removed"));
+            && preview.changes().stream()
+                .anyMatch(change -> change.contains(ConfigurationChanges.REMOVED));
     if (forgotten) {
       objections.refuseUnlessForced(
           List.of(

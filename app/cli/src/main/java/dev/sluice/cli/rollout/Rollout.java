@@ -3,6 +3,7 @@ package dev.sluice.cli.rollout;
 import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.RolloutAnswer;
+import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
 import java.util.ArrayList;
@@ -44,24 +45,6 @@ final class Rollout {
   private final Set<String> tried = new HashSet<>();
   private final Set<String> passedSites = new HashSet<>();
 
-  /** How a change ends. */
-  enum Result {
-    DONE,
-    POSSIBLE,
-    REFUSED,
-    ROLLED_BACK,
-    INCOMPLETE,
-    NOTHING_TO_ROLL_BACK
-  }
-
-  /** See {@link RolloutAnswer}. */
-  record Outcome(
-      Result result,
-      List<String> active,
-      List<String> left,
-      List<String> reasons,
-      List<RolloutAnswer.Director> directors) {}
-
   Rollout(
       Goal goal,
       List<Member> members,
@@ -80,7 +63,7 @@ final class Rollout {
     this.progress = progress;
   }
 
-  Outcome run() {
+  RolloutAnswer run() {
     try (directors) {
       Preflight.Result checked =
           new Preflight(goal, members, sites, directors, objections, options).run();
@@ -96,14 +79,14 @@ final class Rollout {
           TrialOrder.choose(
               all, rules.order(), sites, goal instanceof Goal.Rollback, objections, difference);
       if (!objections.refusals().isEmpty()) {
-        return outcome(Result.REFUSED, objections.refusals());
+        return outcome(RolloutResult.REFUSED, objections.refusals());
       }
       if (!sites.names().isEmpty() && !order.isEmpty()) {
         difference.accept("site by site: " + sites.words(order));
       }
       if (options.dryRun()) {
         all.stream().filter(p -> !p.changes()).forEach(p -> active.add(p.name()));
-        return outcome(success(order, Result.POSSIBLE), objections.overridden());
+        return outcome(success(order, RolloutResult.POSSIBLE), objections.overridden());
       }
       List<String> failures = tryAll(order, keys);
       return failures.isEmpty()
@@ -111,7 +94,7 @@ final class Rollout {
           : abort(order, Stream.concat(failures.stream(), keys.undo().stream()).toList());
     } catch (CommandException e) {
       objections.refuseIfAny(List.of(reason(e)));
-      return outcome(Result.REFUSED, objections.refusals());
+      return outcome(RolloutResult.REFUSED, objections.refusals());
     }
   }
 
@@ -236,7 +219,7 @@ final class Rollout {
     }
   }
 
-  private Outcome abort(List<Participant> order, List<String> failures) {
+  private RolloutAnswer abort(List<Participant> order, List<String> failures) {
     List<String> reasons = new ArrayList<>(failures);
     for (Participant director :
         Stream.concat(order.reversed().stream(), all.stream().filter(p -> !p.changes())).toList()) {
@@ -263,11 +246,11 @@ final class Rollout {
             .forEach(p -> reasons.add(p.name() + " serves clients, and never ran the file"));
       }
     }
-    return outcome(Result.ROLLED_BACK, reasons.stream().distinct().toList());
+    return outcome(RolloutResult.ROLLED_BACK, reasons.stream().distinct().toList());
   }
 
   /** The decision is made: a failure of one director does not hold up the others. */
-  private Outcome confirm(List<Participant> order, Step.Begin begin) {
+  private RolloutAnswer confirm(List<Participant> order, Step.Begin begin) {
     List<String> failures = new ArrayList<>();
     var revise = new Step.Revise(new RevisionRules(goal, all).next(System.currentTimeMillis()));
     for (Participant director : order) {
@@ -314,8 +297,8 @@ final class Rollout {
       untouched.forEach(member -> attempt(member, new Step.Warn(""), failures));
     }
     return failures.isEmpty()
-        ? outcome(success(order, Result.DONE), objections.overridden())
-        : outcome(Result.INCOMPLETE, failures.stream().distinct().toList());
+        ? outcome(success(order, RolloutResult.DONE), objections.overridden())
+        : outcome(RolloutResult.INCOMPLETE, failures.stream().distinct().toList());
   }
 
   /** An older agent stores its record at once, and keeps it even if it can install nothing. */
@@ -347,8 +330,10 @@ final class Rollout {
     }
   }
 
-  private Result success(List<Participant> order, Result usual) {
-    return order.isEmpty() && goal instanceof Goal.Rollback ? Result.NOTHING_TO_ROLL_BACK : usual;
+  private RolloutResult success(List<Participant> order, RolloutResult usual) {
+    return order.isEmpty() && goal instanceof Goal.Rollback
+        ? RolloutResult.NOTHING_TO_ROLL_BACK
+        : usual;
   }
 
   private String warning(Participant director, boolean installed) {
@@ -386,8 +371,8 @@ final class Rollout {
     return String.valueOf(e.getMessage());
   }
 
-  private Outcome outcome(Result result, List<String> reasons) {
-    return new Outcome(
+  private RolloutAnswer outcome(RolloutResult result, List<String> reasons) {
+    return new RolloutAnswer(
         result,
         members.stream().map(Member::name).filter(active::contains).toList(),
         List.copyOf(left),

@@ -4,6 +4,7 @@ import dev.sluice.api.Api;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.RolloutAnswer;
+import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Output;
@@ -17,7 +18,6 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -158,24 +158,15 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     Terminal terminal = context.terminal();
     boolean json = Output.of(line) == Output.JSON;
     PrintStream out = json ? terminal.err() : terminal.out();
-    Rollout.Outcome outcome =
+    RolloutAnswer outcome =
         new Rollout(
                 goal, members, sites, this::connect, options, out::println, terminal.err()::println)
             .run();
     String summary = summary(goal, outcome);
     if (json) {
-      terminal
-          .out()
-          .println(
-              Api.toJson(
-                  new RolloutAnswer(
-                      outcome.result().name().toLowerCase(Locale.ROOT),
-                      outcome.active(),
-                      outcome.left(),
-                      outcome.reasons(),
-                      outcome.directors())));
-    } else if (outcome.result() == Rollout.Result.DONE
-        || outcome.result() == Rollout.Result.POSSIBLE) {
+      terminal.out().println(Api.toJson(outcome));
+    } else if (outcome.result() == RolloutResult.DONE
+        || outcome.result() == RolloutResult.POSSIBLE) {
       out.println(summary);
       outcome.reasons().forEach(reason -> out.println("overridden by --force: " + reason));
     } else {
@@ -184,12 +175,12 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     }
     return switch (outcome.result()) {
       case DONE, POSSIBLE -> ExitCode.OK;
-      case REFUSED, INCOMPLETE -> ExitCode.FAILED;
+      case REFUSED, INCOMPLETE, UNRECOGNIZED -> ExitCode.FAILED;
       case ROLLED_BACK, NOTHING_TO_ROLL_BACK -> ExitCode.NO;
     };
   }
 
-  private String summary(Goal goal, Rollout.Outcome outcome) {
+  private String summary(Goal goal, RolloutAnswer outcome) {
     String active =
         goal.name()
             + " is active on "
@@ -210,7 +201,7 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
           (options().dryRun() ? "dry run: the change would be" : "the change was")
               + " refused, and no director was touched:";
       case ROLLED_BACK -> "the trial failed and was rolled back:";
-      case INCOMPLETE ->
+      case INCOMPLETE, UNRECOGNIZED ->
           active + ", but the change did not finish; fix this and repeat the command:";
       case NOTHING_TO_ROLL_BACK ->
           "nothing to roll back: "

@@ -10,6 +10,7 @@ import dev.sluice.api.status.StatusReport.Plane;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.cli.text.TroubleText;
+import dev.sluice.lvs.Plane.Attachment;
 import java.io.PrintStream;
 import java.text.DecimalFormat;
 import java.text.DecimalFormatSymbols;
@@ -190,7 +191,7 @@ public final class StatusText {
           wide || plane.failed() ? Integer.MAX_VALUE : COLUMNS,
           "  " + i.name(),
           hook == null ? "not attached" : hook,
-          wide || hook == null || i.reason().startsWith("instead of")
+          wide || hook == null || i.reason().startsWith(Attachment.INSTEAD_OF)
               ? i.reason()
               : "(the kernel hook for incoming packets)");
     }

@@ -6,6 +6,7 @@ import dev.sluice.api.status.StatusReport.CheckDetail;
 import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.api.why.WhyReal;
 import dev.sluice.api.why.WhyReal.Place;
+import dev.sluice.check.CheckOutcome;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.cli.text.TroubleText;
@@ -140,7 +141,7 @@ final class WhyRealText {
   private static boolean timesOutThroughVip(CheckDetail c, Real r) {
     return !c.passed()
         && c.target().contains(" at " + r.address())
-        && c.evidence().startsWith("no connection within");
+        && c.evidence().startsWith(CheckOutcome.CONNECT_TIMEOUT);
   }
 
   /**

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.rollout.Inspection;
 import dev.sluice.api.rollout.Inspection.Fault;
 import dev.sluice.api.rollout.Inspection.VipUse;
+import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.api.rollout.VipProbe;
-import dev.sluice.cli.rollout.Rollout.Result;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -30,7 +30,7 @@ class InspectionsTest extends RolloutRig {
     force = true;
     assertThat(apply(B).reasons()).containsExactly("lb1, lb2, lb3: a fault");
     force = false;
-    assertThat(rollback().result()).isEqualTo(Result.DONE);
+    assertThat(rollback().result()).isEqualTo(RolloutResult.DONE);
     assertAllHave(A);
   }
 
@@ -48,7 +48,7 @@ class InspectionsTest extends RolloutRig {
 
     machines.set(2, machine(MEMBERS.get(2), FRESH));
     lb(3).inspection = fault(false, true);
-    assertThat(apply(B).result()).isEqualTo(Result.DONE);
+    assertThat(apply(B).result()).isEqualTo(RolloutResult.DONE);
     assertThat(printed).contains("lb1: as before, a fault");
   }
 
@@ -58,11 +58,11 @@ class InspectionsTest extends RolloutRig {
       machine.inspection = new Inspection(List.of(), List.of(FakeMachine.SCRIPT), List.of());
       machine.disk.put(FakeMachine.SCRIPT, "old");
     }
-    assertThat(apply(A).result()).isEqualTo(Result.DONE);
+    assertThat(apply(A).result()).isEqualTo(RolloutResult.DONE);
     assertThat(printed).noneMatch(line -> line.contains(FakeMachine.SCRIPT));
 
     lb(1).disk.put(FakeMachine.SCRIPT, "new");
-    assertThat(apply(A).result()).isEqualTo(Result.DONE);
+    assertThat(apply(A).result()).isEqualTo(RolloutResult.DONE);
     assertThat(printed)
         .contains("warning: /script differs between lb1 and lb2, lb3, and is not copied");
   }
@@ -76,7 +76,7 @@ class InspectionsTest extends RolloutRig {
   @Test
   void anOlderDirectorIsNotVerified() {
     lb(2).inspection = null;
-    assertThat(apply(B).result()).isEqualTo(Result.DONE);
+    assertThat(apply(B).result()).isEqualTo(RolloutResult.DONE);
     assertThat(printed).anyMatch(line -> line.startsWith("lb2: ") && line.contains("not verified"));
   }
 
@@ -86,7 +86,7 @@ class InspectionsTest extends RolloutRig {
       machine.inspection = newServer();
       machine.probed = VipProbe.Result.SILENT;
     }
-    assertThat(apply(B).result()).isEqualTo(Result.ROLLED_BACK);
+    assertThat(apply(B).result()).isEqualTo(RolloutResult.ROLLED_BACK);
     assertThat(trials()).hasSize(1).doesNotContain("lb1");
     assertAllHave(A);
   }
@@ -96,6 +96,6 @@ class InspectionsTest extends RolloutRig {
     machines.set(2, machine(MEMBERS.get(2), FRESH));
     lb(3).inspection = newServer();
     lb(3).probed = VipProbe.Result.SILENT;
-    assertThat(apply(A).result()).isEqualTo(Result.DONE);
+    assertThat(apply(A).result()).isEqualTo(RolloutResult.DONE);
   }
 }

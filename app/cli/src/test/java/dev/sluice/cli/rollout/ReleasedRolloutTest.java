@@ -7,9 +7,9 @@ import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.Member;
+import dev.sluice.api.rollout.RolloutAnswer;
+import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.api.rollout.Step;
-import dev.sluice.cli.rollout.Rollout.Outcome;
-import dev.sluice.cli.rollout.Rollout.Result;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -83,7 +83,7 @@ class ReleasedRolloutTest extends RolloutRig {
     };
   }
 
-  private Outcome applyToReleasedAgents(UnaryOperator<String> edit) {
+  private RolloutAnswer applyToReleasedAgents(UnaryOperator<String> edit) {
     var goal = new Goal.Apply("new.conf", stored.after(), Map.of(), null);
     var options = new RolloutOptions(force, skipped, dryRun);
     return new Rollout(
@@ -99,15 +99,15 @@ class ReleasedRolloutTest extends RolloutRig {
 
   @Test
   void itsAgentTakesAChange() {
-    assertThat(applyToReleasedAgents(line -> line).result()).isEqualTo(Result.DONE);
+    assertThat(applyToReleasedAgents(line -> line).result()).isEqualTo(RolloutResult.DONE);
     assertThat(sent).containsSubsequence("lb2 Try", "lb2 Warn", "lb2 Begin", "lb2 Plain CONFIRM");
   }
 
   @Test
   void aDryRunOnlyAsksItsAgentAndSaysWhatItCannotTell() {
     dryRun = true;
-    Outcome outcome = applyToReleasedAgents(line -> line);
-    assertThat(outcome.result()).isEqualTo(Result.POSSIBLE);
+    RolloutAnswer outcome = applyToReleasedAgents(line -> line);
+    assertThat(outcome.result()).isEqualTo(RolloutResult.POSSIBLE);
     assertThat(sent).containsOnly("lb1 Plain OPEN", "lb2 Plain OPEN", "lb1 Offer", "lb2 Offer");
     assertThat(outcome.directors()).hasSize(2).allMatch(d -> d.breakingConnections() == null);
     assertThat(printed).anyMatch(line -> line.matches("  not verified: .* connections .*"));
@@ -116,27 +116,27 @@ class ReleasedRolloutTest extends RolloutRig {
   @Test
   void itsAgentIsNotAskedToRemoveAForeignFile() {
     force = true;
-    Outcome outcome =
+    RolloutAnswer outcome =
         applyToReleasedAgents(
             line -> line.replace("\"strays\":[]", "\"strays\":[\"/etc/x.conf\"]"));
-    assertThat(outcome.result()).isEqualTo(Result.REFUSED);
+    assertThat(outcome.result()).isEqualTo(RolloutResult.REFUSED);
     assertThat(outcome.reasons()).anyMatch(reason -> reason.contains("also matches /etc/x.conf"));
   }
 
   @Test
   void itsAgentIsNotAskedToOverwriteAForeignFile() {
     force = true;
-    Outcome outcome =
+    RolloutAnswer outcome =
         applyToReleasedAgents(
             line -> line.replace("\"edited\":[]", "\"edited\":[\"/etc/x.conf\"]"));
-    assertThat(outcome.result()).isEqualTo(Result.REFUSED);
+    assertThat(outcome.result()).isEqualTo(RolloutResult.REFUSED);
     assertThat(outcome.reasons()).anyMatch(reason -> reason.contains("also matches /etc/x.conf"));
   }
 
   @Test
   void itsAgentForgetsAChangeThatNobodyCouldInstall() {
     confirmFails = true;
-    assertThat(applyToReleasedAgents(line -> line).result()).isEqualTo(Result.INCOMPLETE);
+    assertThat(applyToReleasedAgents(line -> line).result()).isEqualTo(RolloutResult.INCOMPLETE);
     assertThat(sent).containsSubsequence("lb2 Begin", "lb2 ABORT", "lb2 Warn");
   }
 
@@ -168,7 +168,8 @@ class ReleasedRolloutTest extends RolloutRig {
       machine.members = MEMBERS.subList(0, 2);
       machine.store(stored);
     }
-    assertThat(run(new Goal.Rollback(), MEMBERS.subList(0, 2)).result()).isEqualTo(Result.DONE);
+    assertThat(run(new Goal.Rollback(), MEMBERS.subList(0, 2)).result())
+        .isEqualTo(RolloutResult.DONE);
     assertThat(List.of(lb(1).active, lb(2).files()))
         .allSatisfy(files -> assertThat(files).containsOnlyKeys("", "servers/first"));
   }

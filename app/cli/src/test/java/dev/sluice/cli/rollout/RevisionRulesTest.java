@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.api.rollout.KnownRevisions.OfDirector;
-import dev.sluice.cli.rollout.Rollout.Outcome;
-import dev.sluice.cli.rollout.Rollout.Result;
+import dev.sluice.api.rollout.RolloutAnswer;
+import dev.sluice.api.rollout.RolloutResult;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -33,12 +33,12 @@ class RevisionRulesTest extends RolloutRig {
     skipped = List.of();
   }
 
-  private Outcome on(String local, Map<String, String> files, long written) {
+  private RolloutAnswer on(String local, Map<String, String> files, long written) {
     var origin = new Origin(local, null, written);
     return run(new Goal.Apply("new.conf", FakeMachine.set(files), Map.of(), null, origin), MEMBERS);
   }
 
-  private Outcome catchUp(int local, String peer) {
+  private RolloutAnswer catchUp(int local, String peer) {
     var plan = CatchUp.from(peer, lb(local).member, MEMBERS, this::connect, RolloutOptions.NONE);
     return new Rollout(
             plan.goal(),
@@ -51,12 +51,12 @@ class RevisionRulesTest extends RolloutRig {
         .run();
   }
 
-  private static void assertDone(Outcome outcome) {
-    assertThat(outcome.result()).as("%s", outcome).isEqualTo(Result.DONE);
+  private static void assertDone(RolloutAnswer outcome) {
+    assertThat(outcome.result()).as("%s", outcome).isEqualTo(RolloutResult.DONE);
   }
 
-  private static String refusal(Outcome outcome) {
-    assertThat(outcome.result()).isEqualTo(Result.REFUSED);
+  private static String refusal(RolloutAnswer outcome) {
+    assertThat(outcome.result()).isEqualTo(RolloutResult.REFUSED);
     return String.join("\n", outcome.reasons());
   }
 

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.api.rollout.FileSet;
 import dev.sluice.api.rollout.FileText;
+import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
-import dev.sluice.cli.rollout.Rollout.Result;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -95,7 +95,7 @@ class RolloutFilesTest extends RolloutRig {
             }
           }
         };
-    assertThat(apply(B).result()).isEqualTo(Result.INCOMPLETE);
+    assertThat(apply(B).result()).isEqualTo(RolloutResult.INCOMPLETE);
     atStep = () -> {};
     rollback();
     assertAllHave(A);

@@ -3,17 +3,17 @@ package dev.sluice.cli.rollout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.rollout.Member;
+import dev.sluice.api.rollout.RolloutAnswer;
+import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
-import dev.sluice.cli.rollout.Rollout.Outcome;
-import dev.sluice.cli.rollout.Rollout.Result;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** {@code --skip} and {@code --dry-run}, and where a message offers {@code --force}. */
 class RolloutOptionsTest extends RolloutRig {
-  private static String reasons(Outcome outcome) {
+  private static String reasons(RolloutAnswer outcome) {
     return String.join("\n", outcome.reasons());
   }
 
@@ -21,12 +21,12 @@ class RolloutOptionsTest extends RolloutRig {
   void aSkippedDirectorKeepsTheOtherSafeguards() {
     lb(2).reachable = false;
     skipped = List.of("lb2");
-    assertThat(apply(DEAD).result()).isEqualTo(Result.ROLLED_BACK);
+    assertThat(apply(DEAD).result()).isEqualTo(RolloutResult.ROLLED_BACK);
     lb(3).disk.put("web", "hotfix");
     assertRefused(B, "lb3: /etc/web was edited by hand");
     lb(3).disk.put("web", "1");
-    Outcome outcome = apply(B);
-    assertThat(outcome.result()).isEqualTo(Result.DONE);
+    RolloutAnswer outcome = apply(B);
+    assertThat(outcome.result()).isEqualTo(RolloutResult.DONE);
     assertThat(outcome.left()).containsExactly("lb2");
     assertThat(lb(1).warning()).contains("but not lb2");
     assertThat(rollback().active()).containsExactly("lb1", "lb3");
@@ -82,10 +82,10 @@ class RolloutOptionsTest extends RolloutRig {
     assertThat(reasons(run(goal(B), pair))).contains("--skip lb3").doesNotContain("--force");
     skipped = List.of("lb3");
     lb(3).reachable = true;
-    assertThat(run(goal(B), pair).result()).isEqualTo(Result.REFUSED);
+    assertThat(run(goal(B), pair).result()).isEqualTo(RolloutResult.REFUSED);
     lb(3).reachable = false;
-    Outcome outcome = run(goal(B), pair);
-    assertThat(outcome.result()).isEqualTo(Result.DONE);
+    RolloutAnswer outcome = run(goal(B), pair);
+    assertThat(outcome.result()).isEqualTo(RolloutResult.DONE);
     assertThat(outcome.left()).isEmpty();
   }
 
@@ -94,8 +94,8 @@ class RolloutOptionsTest extends RolloutRig {
     dryRun = true;
     lb(2).reachable = false;
     lb(3).disk.put("added", "hotfix");
-    Outcome outcome = apply(Map.of("", "vrid"));
-    assertThat(outcome.result()).isEqualTo(Result.REFUSED);
+    RolloutAnswer outcome = apply(Map.of("", "vrid"));
+    assertThat(outcome.result()).isEqualTo(RolloutResult.REFUSED);
     assertThat(reasons(outcome))
         .contains("no route to host", "edited by hand", "all its included", "virtual_router_id")
         .doesNotContain("--force");
@@ -104,7 +104,7 @@ class RolloutOptionsTest extends RolloutRig {
 
   @Test
   void forgottenIncludesAreNotAnsweredWithTheDaemonsOfferOfForce() {
-    Outcome outcome = apply(FRESH);
+    RolloutAnswer outcome = apply(FRESH);
     assertThat(outcome.reasons()).contains("lb1: everything would be removed");
     assertThat(reasons(outcome)).contains("copy the whole folder").doesNotContain("--force");
   }
@@ -117,9 +117,9 @@ class RolloutOptionsTest extends RolloutRig {
     lb(3).beginTrial(new Step.Offer(FakeMachine.set(B), "x", false), 60);
     changes.clear();
     dryRun = true;
-    assertThat(apply(C).result()).isEqualTo(Result.POSSIBLE);
-    assertThat(apply(B).result()).isEqualTo(Result.POSSIBLE);
-    assertThat(rollback().result()).isEqualTo(Result.POSSIBLE);
+    assertThat(apply(C).result()).isEqualTo(RolloutResult.POSSIBLE);
+    assertThat(apply(B).result()).isEqualTo(RolloutResult.POSSIBLE);
+    assertThat(rollback().result()).isEqualTo(RolloutResult.POSSIBLE);
     assertThat(changes).isEmpty();
     assertThat(lb(3).running().trial()).isEqualTo(RunningFiles.Trial.ROLLOUT);
     assertThat(printed).contains("  /key added");

@@ -3,11 +3,11 @@ package dev.sluice.cli.rollout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.rollout.Member;
+import dev.sluice.api.rollout.RolloutAnswer;
+import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
-import dev.sluice.cli.rollout.Rollout.Outcome;
-import dev.sluice.cli.rollout.Rollout.Result;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -113,7 +113,7 @@ abstract class RolloutRig {
     };
   }
 
-  Outcome run(Goal goal, List<Member> members) {
+  RolloutAnswer run(Goal goal, List<Member> members) {
     var options = new RolloutOptions(force, skipped, dryRun);
     return new Rollout(
             goal,
@@ -130,11 +130,11 @@ abstract class RolloutRig {
     return new Goal.Apply("new.conf", FakeMachine.set(files), Map.of(), null);
   }
 
-  Outcome apply(Map<String, String> files) {
+  RolloutAnswer apply(Map<String, String> files) {
     return run(goal(files), MEMBERS);
   }
 
-  Outcome rollback() {
+  RolloutAnswer rollback() {
     return run(new Goal.Rollback(), MEMBERS);
   }
 
@@ -164,8 +164,8 @@ abstract class RolloutRig {
 
   void assertRefused(Map<String, String> files, String... words) {
     changes.clear();
-    Outcome outcome = apply(files);
-    assertThat(outcome.result()).isEqualTo(Result.REFUSED);
+    RolloutAnswer outcome = apply(files);
+    assertThat(outcome.result()).isEqualTo(RolloutResult.REFUSED);
     assertThat(String.join("\n", outcome.reasons())).contains(words);
     assertThat(changes).isEmpty();
   }

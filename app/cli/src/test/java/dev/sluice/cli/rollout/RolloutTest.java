@@ -3,8 +3,8 @@ package dev.sluice.cli.rollout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.rollout.Member;
+import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.cli.command.CommandException;
-import dev.sluice.cli.rollout.Rollout.Result;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ class RolloutTest extends RolloutRig {
         () -> {},
         () -> apply(B),
         () -> {
-          assertThat(apply(B).result()).isEqualTo(Result.DONE);
+          assertThat(apply(B).result()).isEqualTo(RolloutResult.DONE);
           assertAllHave(B);
           rollback();
           assertAllHave(A);
@@ -111,14 +111,14 @@ class RolloutTest extends RolloutRig {
   @Test
   void aSecondCommandRunsBeforeTheFirstOrIsRefusedEvenWithForce() {
     force = true;
-    List<Result> second = new ArrayList<>();
+    List<RolloutResult> second = new ArrayList<>();
     atEveryStep(
         () -> {},
         () -> apply(B),
         () -> second.add(run(goal(C), MEMBERS.reversed()).result()),
         () -> assertAllHave(B));
-    assertThat(second.removeFirst()).isEqualTo(Result.DONE);
-    assertThat(second).containsOnly(Result.REFUSED);
+    assertThat(second.removeFirst()).isEqualTo(RolloutResult.DONE);
+    assertThat(second).containsOnly(RolloutResult.REFUSED);
   }
 
   @Test
@@ -133,11 +133,11 @@ class RolloutTest extends RolloutRig {
   void aFailedTrialSparesTheMasterAndKeepsTheWayBack() {
     apply(B);
     changes.clear();
-    assertThat(apply(DEAD).result()).isEqualTo(Result.ROLLED_BACK);
+    assertThat(apply(DEAD).result()).isEqualTo(RolloutResult.ROLLED_BACK);
     assertThat(trials()).containsExactly("lb2");
     assertAllHave(B);
-    assertThat(rollback().result()).isEqualTo(Result.DONE);
-    assertThat(rollback().result()).isEqualTo(Result.NOTHING_TO_ROLL_BACK);
+    assertThat(rollback().result()).isEqualTo(RolloutResult.DONE);
+    assertThat(rollback().result()).isEqualTo(RolloutResult.NOTHING_TO_ROLL_BACK);
     assertAllHave(A);
   }
 
@@ -268,10 +268,10 @@ class RolloutTest extends RolloutRig {
     List<Member> pair = MEMBERS.subList(0, 2);
     assertThat(run(goal(B), pair).reasons()).containsExactly(RolloutRules.stopFirst("lb3"));
     lb(3).reachable = false;
-    assertThat(run(goal(B), pair).result()).isEqualTo(Result.REFUSED);
+    assertThat(run(goal(B), pair).result()).isEqualTo(RolloutResult.REFUSED);
     lb(3).reachable = true;
     lb(3).stopped = true;
-    assertThat(run(goal(B), pair).result()).isEqualTo(Result.DONE);
+    assertThat(run(goal(B), pair).result()).isEqualTo(RolloutResult.DONE);
   }
 
   @Test

@@ -6,8 +6,8 @@ import dev.sluice.api.rollout.Links;
 import dev.sluice.api.rollout.Links.Role;
 import dev.sluice.api.rollout.Links.Router;
 import dev.sluice.api.rollout.Member;
-import dev.sluice.cli.rollout.Rollout.Outcome;
-import dev.sluice.cli.rollout.Rollout.Result;
+import dev.sluice.api.rollout.RolloutAnswer;
+import dev.sluice.api.rollout.RolloutResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -44,12 +44,12 @@ class SiteRolloutTest extends RolloutRig {
   }
 
   @Override
-  Outcome apply(Map<String, String> files) {
+  RolloutAnswer apply(Map<String, String> files) {
     return run(goal(files), FOUR);
   }
 
   @Override
-  Outcome rollback() {
+  RolloutAnswer rollback() {
     return run(new Goal.Rollback(), FOUR);
   }
 
@@ -59,22 +59,22 @@ class SiteRolloutTest extends RolloutRig {
 
   @Test
   void theSitesGoOneAfterTheOtherAndBack() {
-    assertThat(apply(B).result()).isEqualTo(Result.DONE);
+    assertThat(apply(B).result()).isEqualTo(RolloutResult.DONE);
     assertThat(trials()).containsExactly("lb3", "lb1", "lb4", "lb2");
     assertThat(printed).contains("site by site: north (lb3, lb1), then south (lb4, lb2)");
     assertAllHave(B);
 
     changes.clear();
-    assertThat(rollback().result()).isEqualTo(Result.DONE);
+    assertThat(rollback().result()).isEqualTo(RolloutResult.DONE);
     assertThat(trials()).containsExactly("lb3", "lb1", "lb4", "lb2");
     assertAllHave(A);
   }
 
   @Test
   void aFaultThatOnlyAMasterShowsNeverReachesTheNextSite() {
-    Outcome outcome = apply(with("fails on lb1"));
+    RolloutAnswer outcome = apply(with("fails on lb1"));
 
-    assertThat(outcome.result()).isEqualTo(Result.ROLLED_BACK);
+    assertThat(outcome.result()).isEqualTo(RolloutResult.ROLLED_BACK);
     assertThat(trials()).containsExactly("lb3", "lb1");
     assertThat(outcome.reasons()).contains("site south never ran the file");
     assertAllHave(A);
@@ -82,7 +82,7 @@ class SiteRolloutTest extends RolloutRig {
 
   @Test
   void aSiteThatHadPassedIsRolledBackToo() {
-    Outcome outcome = apply(with("fails on lb4"));
+    RolloutAnswer outcome = apply(with("fails on lb4"));
 
     assertThat(outcome.reasons())
         .contains(
@@ -94,7 +94,7 @@ class SiteRolloutTest extends RolloutRig {
 
   @Test
   void aSiteThatLosesItsSyncStopsTheChange() {
-    Outcome outcome = apply(with("isolates lb3"));
+    RolloutAnswer outcome = apply(with("isolates lb3"));
 
     assertThat(outcome.reasons()).contains("lb3: it is no longer in sync with 192.0.2.1");
     assertThat(trials()).containsExactly("lb3", "lb1");
@@ -102,7 +102,7 @@ class SiteRolloutTest extends RolloutRig {
 
   @Test
   void aSiteThatSendsItsClientsAwayStopsTheChange() {
-    Outcome outcome = apply(with("quorum"));
+    RolloutAnswer outcome = apply(with("quorum"));
 
     assertThat(outcome.reasons())
         .contains("lb3: 192.0.2.10 is reported as down to DNS and routers: below its quorum");
@@ -111,7 +111,7 @@ class SiteRolloutTest extends RolloutRig {
     force = true;
     apply(with("quorum"));
     force = false;
-    assertThat(apply(with("quorum, as before")).result()).isEqualTo(Result.DONE);
+    assertThat(apply(with("quorum, as before")).result()).isEqualTo(RolloutResult.DONE);
   }
 
   @Test
@@ -121,7 +121,7 @@ class SiteRolloutTest extends RolloutRig {
         () -> {},
         () -> apply(B),
         () -> {
-          assertThat(apply(B).result()).isEqualTo(Result.DONE);
+          assertThat(apply(B).result()).isEqualTo(RolloutResult.DONE);
           assertAllHave(B);
         });
   }
@@ -140,7 +140,7 @@ class SiteRolloutTest extends RolloutRig {
 
     machines.forEach(machine -> machine.reachable = true);
     skipped = List.of();
-    assertThat(apply(B).result()).isEqualTo(Result.DONE);
+    assertThat(apply(B).result()).isEqualTo(RolloutResult.DONE);
     assertAllHave(B);
   }
 
@@ -187,7 +187,7 @@ class SiteRolloutTest extends RolloutRig {
     priorities(2, 150, 170);
     priorities(4, 140, 160);
 
-    assertThat(apply(B).result()).isEqualTo(Result.DONE);
+    assertThat(apply(B).result()).isEqualTo(RolloutResult.DONE);
     assertThat(trials()).containsExactly("lb3", "lb1", "lb2", "lb4");
   }
 
@@ -208,7 +208,7 @@ class SiteRolloutTest extends RolloutRig {
         .anyMatch(reason -> reason.startsWith("lb4 would get no more adverts"));
 
     skipped = List.of("south");
-    assertThat(run(goal(B), NORTH).result()).isEqualTo(Result.DONE);
+    assertThat(run(goal(B), NORTH).result()).isEqualTo(RolloutResult.DONE);
   }
 
   @Test
@@ -219,8 +219,8 @@ class SiteRolloutTest extends RolloutRig {
       cluster.forEach(member -> machines.get(FOUR.indexOf(member)).members = cluster);
     }
     machines.forEach(machine -> machine.sites = Map.of());
-    assertThat(run(goal(C), NORTH).result()).isEqualTo(Result.DONE);
-    assertThat(run(goal(with("south")), SOUTH).result()).isEqualTo(Result.DONE);
+    assertThat(run(goal(C), NORTH).result()).isEqualTo(RolloutResult.DONE);
+    assertThat(run(goal(with("south")), SOUTH).result()).isEqualTo(RolloutResult.DONE);
     for (FakeMachine edited : List.of(lb(2), lb(4))) {
       edited.disk.put("", "south, by hand");
       edited.reload();

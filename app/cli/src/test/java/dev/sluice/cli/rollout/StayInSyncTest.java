@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.rollout.Links;
 import dev.sluice.api.rollout.Member;
-import dev.sluice.cli.rollout.Rollout.Outcome;
-import dev.sluice.cli.rollout.Rollout.Result;
+import dev.sluice.api.rollout.RolloutAnswer;
+import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.sync.key.KeyChange;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -72,11 +72,11 @@ class StayInSyncTest extends RolloutRig {
   @Test
   void theNewestKeyTravelsFromAnyDirector() {
     keys(oldKey, oldKey, bothKeys);
-    assertThat(apply(A).result()).isEqualTo(Result.DONE);
+    assertThat(apply(A).result()).isEqualTo(RolloutResult.DONE);
     assertThat(trials()).containsExactly("lb2", "lb1");
     assertAllHaveKey(bothKeys);
     keys(bothKeys, newKey);
-    assertThat(apply(A).result()).isEqualTo(Result.DONE);
+    assertThat(apply(A).result()).isEqualTo(RolloutResult.DONE);
     assertAllHaveKey(newKey);
   }
 
@@ -84,7 +84,7 @@ class StayInSyncTest extends RolloutRig {
   void theOperatorsKeyTravelsOnlyIfItIsNewer() {
     for (String own : List.of(newKey, bothKeys, oldKey)) {
       var goal = new Goal.Apply("x", FakeMachine.set(A), Map.of(), FakeMachine.text("key", own));
-      assertThat(run(goal, MEMBERS).result()).isEqualTo(Result.DONE);
+      assertThat(run(goal, MEMBERS).result()).isEqualTo(RolloutResult.DONE);
       assertAllHaveKey(own.equals(newKey) ? oldKey : bothKeys);
     }
   }
@@ -95,7 +95,7 @@ class StayInSyncTest extends RolloutRig {
     assertRefused(A, "lb2: /key differs from the key of lb1", "lb3: /key differs", "remove");
     lb(2).disk.remove(FakeMachine.KEY);
     lb(3).disk.remove(FakeMachine.KEY);
-    assertThat(apply(A).result()).isEqualTo(Result.DONE);
+    assertThat(apply(A).result()).isEqualTo(RolloutResult.DONE);
     assertAllHaveKey(newKey);
   }
 
@@ -121,8 +121,8 @@ class StayInSyncTest extends RolloutRig {
     lb(1).livePeers.add(OTHER_SITE);
     lb(1).links.syncPeers().add(OTHER_SITE);
     loseDuringTheTrials(OTHER_SITE);
-    Outcome outcome = apply(A);
-    assertThat(outcome.result()).isEqualTo(Result.ROLLED_BACK);
+    RolloutAnswer outcome = apply(A);
+    assertThat(outcome.result()).isEqualTo(RolloutResult.ROLLED_BACK);
     assertThat(outcome.reasons()).contains("lb1: it is no longer in sync with " + OTHER_SITE);
     assertAllHaveKey(bothKeys);
   }
@@ -130,16 +130,16 @@ class StayInSyncTest extends RolloutRig {
   @Test
   void aPeerThatIsLostFailsTheTrialUnlessItWasLostBefore() {
     loseDuringTheTrials("192.0.2.3");
-    assertThat(apply(B).result()).isEqualTo(Result.ROLLED_BACK);
+    assertThat(apply(B).result()).isEqualTo(RolloutResult.ROLLED_BACK);
     assertAllHave(A);
-    assertThat(apply(B).result()).isEqualTo(Result.DONE);
+    assertThat(apply(B).result()).isEqualTo(RolloutResult.DONE);
   }
 
   @Test
   void aPeerOutsideTheBlockMayBeDropped() {
     lb(1).livePeers.add(OTHER_SITE);
     loseDuringTheTrials(OTHER_SITE);
-    assertThat(apply(B).result()).isEqualTo(Result.DONE);
+    assertThat(apply(B).result()).isEqualTo(RolloutResult.DONE);
   }
 
   @Test
@@ -153,7 +153,7 @@ class StayInSyncTest extends RolloutRig {
             lb(1).livePeers.set(0, "10.0.0.2");
           }
         };
-    assertThat(apply(B).result()).isEqualTo(Result.DONE);
+    assertThat(apply(B).result()).isEqualTo(RolloutResult.DONE);
   }
 
   @Test

@@ -6,7 +6,7 @@ import dev.sluice.api.rollout.Links;
 import dev.sluice.api.rollout.Links.Role;
 import dev.sluice.api.rollout.Links.Router;
 import dev.sluice.api.rollout.Member;
-import dev.sluice.cli.rollout.Rollout.Result;
+import dev.sluice.api.rollout.RolloutResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -120,7 +120,7 @@ class TrialOrderTest extends RolloutRig {
           """)
   void theUsualOrderIsKeptWhereItIsSafe(String what, String before, String after, String order) {
     instance(1, before, after);
-    assertThat(apply(B).result()).isEqualTo(Result.DONE);
+    assertThat(apply(B).result()).isEqualTo(RolloutResult.DONE);
     assertThat(String.join(" ", trials())).as(what).isEqualTo(order);
   }
 
@@ -139,9 +139,9 @@ class TrialOrderTest extends RolloutRig {
     instance(2, "140 150* 100", "160 170 120");
     assertRefused(B, "would move vrrp_instance web1 to lb2", "nopreempt");
     force = true;
-    assertThat(apply(B).result()).isEqualTo(Result.DONE);
+    assertThat(apply(B).result()).isEqualTo(RolloutResult.DONE);
     force = false;
-    assertThat(rollback().result()).isEqualTo(Result.DONE);
+    assertThat(rollback().result()).isEqualTo(RolloutResult.DONE);
   }
 
   @Test
@@ -150,7 +150,7 @@ class TrialOrderTest extends RolloutRig {
     moves(2);
     lb(1).livePeers = List.of(OLD);
     lb(1).links.syncPeers().add(OLD);
-    assertThat(apply(B).result()).isEqualTo(Result.DONE);
+    assertThat(apply(B).result()).isEqualTo(RolloutResult.DONE);
     assertThat(trials()).containsExactly("lb3", "lb1", "lb2");
   }
 
@@ -170,7 +170,7 @@ class TrialOrderTest extends RolloutRig {
     lb(1).livePeers = List.of(OLD);
     assertRefused(B, "remove that address from lb2 first");
     lb(1).livePeers = List.of();
-    assertThat(apply(B).result()).isEqualTo(Result.DONE);
+    assertThat(apply(B).result()).isEqualTo(RolloutResult.DONE);
     assertThat(trials()).containsExactly("lb3", "lb1", "lb2");
     assertThat(printed).anyMatch(line -> line.matches("not verified: .*upgrade lb1"));
   }

@@ -221,7 +221,7 @@ public final class Ipvs implements IpvsSource {
       byHand = before;
       TableResult _ = give();
       int half = changes.size() / 2;
-      if (half == 0 || shortage.reasons().containsValue(Plane.LeftOut.GROWING)) {
+      if (half == 0 || shortage.growing()) {
         return Collections.nCopies(
             changes.size(),
             new IpvsOutcome(IpvsOutcome.Result.NO_ROOM, String.join("; ", shortage.lines())));

@@ -1,5 +1,6 @@
 package dev.sluice.daemon.reload;
 
+import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.config.diff.VrrpAgreement;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.global.Cluster;
@@ -52,9 +53,7 @@ final class PeerRule {
     }
     // The interface follows the director's address, as when that moves to a bond.
     List<String> settings =
-        VrrpAgreement.broken(running.vrrpInstances(), next.vrrpInstances()).stream()
-            .filter(setting -> !setting.startsWith("interface "))
-            .toList();
+        VrrpAgreement.brokenExceptInterface(running.vrrpInstances(), next.vrrpInstances());
     if (settings.isEmpty()) {
       return null;
     }
@@ -67,17 +66,16 @@ final class PeerRule {
     return new Diagnosis(
         "all directors must agree on " + String.join(", ", settings) + ", or two become master",
         (lines.isEmpty() ? "" : "add " + String.join(" and ", lines) + " to the instance; or ")
-            + "stop sluice on the directors that still differ, use 'sluice "
-            + verb
-            + " --force' here, and start them with the new file");
+            + "stop sluice on the directors that still differ, use "
+            + ReloadAnswer.forceCommand(verb)
+            + " here, and start them with the new file");
   }
 
   private static Diagnosis foreignFile(String evidence, String verb) {
     return new Diagnosis(
         "this looks like another director's file: " + evidence,
-        "use this machine's file, or one file with a cluster block; if it is intended, 'sluice "
-            + verb
-            + " --force'");
+        "use this machine's file, or one file with a cluster block; if it is intended, "
+            + ReloadAnswer.forceCommand(verb));
   }
 
   private static @Nullable String foreignLine(

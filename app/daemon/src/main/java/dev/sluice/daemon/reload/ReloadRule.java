@@ -1,5 +1,6 @@
 package dev.sluice.daemon.reload;
 
+import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.diff.ConfigurationChanges;
@@ -122,7 +123,7 @@ public final class ReloadRule {
     if (unserved != null && checkers) {
       return new Diagnosis(
           place(unserved) + unserved.message() + ": nobody would be served",
-          unserved.remedy() + "; if that is intended, 'sluice " + verb + " --force'");
+          unserved.remedy() + "; if that is intended, " + ReloadAnswer.forceCommand(verb));
     }
     Diagnostic regex = first(news, d -> d.code().equals(LoadResult.INVALID_REGEX));
     if (regex != null && checkers) {
@@ -194,9 +195,9 @@ public final class ReloadRule {
     String mend = of == null ? "" : of.remedy();
     return mend
         + (mend.isEmpty() ? "if" : mend.endsWith("?") ? " If" : "; if")
-        + " that is intended, 'sluice "
-        + verb
-        + " --force', or the line 'allow_empty_reload' in global_defs";
+        + " that is intended, "
+        + ReloadAnswer.forceCommand(verb)
+        + ", or the line 'allow_empty_reload' in global_defs";
   }
 
   private static String place(Diagnostic d) {

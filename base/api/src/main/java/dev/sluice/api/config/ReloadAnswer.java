@@ -62,4 +62,9 @@ public record ReloadAnswer(
   public boolean inForce() {
     return result == ReloadOutcome.IN_FORCE;
   }
+
+  /** The quoted command in a refusal that can be overridden; {@code apply --all} looks for it. */
+  public static String forceCommand(String verb) {
+    return "'sluice " + verb + " --force'";
+  }
 }

@@ -21,6 +21,9 @@ public record ServerWaitAnswer(
     long idle,
     List<String> waitingFor,
     List<String> notes) {
+  /** How the sentence of {@code waitingFor} ends that counts the connections. */
+  public static final String LEFT = " left";
+
   public ServerWaitAnswer {
     waitingFor = List.copyOf(waitingFor);
     notes = List.copyOf(notes);

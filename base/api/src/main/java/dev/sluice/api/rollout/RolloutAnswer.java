@@ -7,15 +7,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of {@code apply --all} and {@code rollback --all}.
  *
- * @param result {@code done}, {@code refused}, {@code rolled_back}, {@code incomplete}, {@code
- *     nothing_to_roll_back}, or {@code possible} after a dry run
  * @param active the directors on which the file is installed and active
  * @param left those that were left out
  * @param directors those that have checked the file
  */
 @Json
 public record RolloutAnswer(
-    String result,
+    RolloutResult result,
     List<String> active,
     List<String> left,
     List<String> reasons,

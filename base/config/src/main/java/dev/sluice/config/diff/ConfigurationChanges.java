@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Describes the differences between two configurations, block by block. */
 public final class ConfigurationChanges {
+  /** Follows the name of a removed block; {@code apply --all} looks for it in a daemon's answer. */
+  public static final String REMOVED = " removed";
+
   private static final String INSTANCE = "vrrp_instance ";
 
   private ConfigurationChanges() {}
@@ -54,7 +57,7 @@ public final class ConfigurationChanges {
         });
     old.keySet().stream()
         .filter(name -> !now.containsKey(name))
-        .forEach(name -> changes.add(BlockComparison.label(name, old.get(name)) + " removed"));
+        .forEach(name -> changes.add(BlockComparison.label(name, old.get(name)) + REMOVED));
     now.forEach((name, block) -> {
       Object was = old.get(name);
       String label = BlockComparison.label(name, block);

@@ -19,10 +19,23 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the changes that make two masters while one router has them and the other has not. */
 public final class VrrpAgreement {
+  private static final String INTERFACE = "interface";
+
   private VrrpAgreement() {}
 
   /** Each as {@code virtual_router_id of vrrp_instance web}. */
   public static List<String> broken(List<VrrpInstance> before, List<VrrpInstance> after) {
+    return broken(before, after, Set.of());
+  }
+
+  /** Like {@link #broken}, but an instance may move to another interface. */
+  public static List<String> brokenExceptInterface(
+      List<VrrpInstance> before, List<VrrpInstance> after) {
+    return broken(before, after, Set.of(INTERFACE));
+  }
+
+  private static List<String> broken(
+      List<VrrpInstance> before, List<VrrpInstance> after, Set<String> ignored) {
     Map<InetAddress, VrrpInstance> holders = new HashMap<>();
     before.forEach(old -> addresses(old).forEach(address -> holders.put(address, old)));
     Set<String> found = new LinkedHashSet<>();
@@ -33,6 +46,7 @@ public final class VrrpAgreement {
               before.stream().filter(old -> isSameRouter(old, next)))
           .distinct()
           .flatMap(old -> settings(old, next))
+          .filter(setting -> !ignored.contains(setting))
           .forEach(setting -> found.add(setting + " of vrrp_instance " + next.name()));
     }
     return List.copyOf(found);
@@ -79,7 +93,7 @@ public final class VrrpAgreement {
             || b.unicast()
             || a.transport().multicastGroup().equals(b.transport().multicastGroup()));
     agrees.put(
-        "interface",
+        INTERFACE,
         a.interfaceName() == null
             || b.interfaceName() == null
             || a.interfaceName().equals(b.interfaceName()));

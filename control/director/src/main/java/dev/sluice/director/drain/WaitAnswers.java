@@ -48,7 +48,7 @@ final class WaitAnswers {
     if (left > 0) {
       waitingFor.add(
           (left == 1 ? "1 connection is" : left + " connections are")
-              + " left"
+              + ServerWaitAnswer.LEFT
               + (cutOff > 0 ? " at the deadline" : ""));
     }
     for (WatchedServer server : servers) {

@@ -66,12 +66,13 @@ final class MoveReasons {
   }
 
   private static String reason(@Nullable Order order, boolean back) {
-    String drain = back ? "undrain" : "drain";
     return switch (order) {
       case null -> "automatic handover";
       case Order.Switchover s -> by(s.order().by());
-      case Order.DrainDirector d -> by(d.order().by()) + " (" + drain + " director)";
-      case Order.DrainSite s -> by(s.order().by()) + " (" + drain + " site " + s.site() + ")";
+      case Order.DrainDirector d ->
+          by(d.order().by()) + HandoverNotice.drainSuffix("director", back);
+      case Order.DrainSite s ->
+          by(s.order().by()) + HandoverNotice.drainSuffix("site " + s.site(), back);
     };
   }
 

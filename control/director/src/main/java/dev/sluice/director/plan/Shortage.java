@@ -13,10 +13,11 @@ import java.util.Map;
  *
  * @param reasons by the service's name, or the service's and the server's
  * @param labels the same keys, with the configured names
+ * @param growing they only wait for a larger plane
  */
-public record Shortage(Map<String, String> reasons, Map<String, String> labels) {
+public record Shortage(Map<String, String> reasons, Map<String, String> labels, boolean growing) {
   /** The plane has room for everything. */
-  public static final Shortage NONE = new Shortage(Map.of(), Map.of());
+  public static final Shortage NONE = new Shortage(Map.of(), Map.of(), false);
 
   /** Limit of entries that are named one by one. */
   private static final int NAMED = 20;
@@ -35,14 +36,14 @@ public record Shortage(Map<String, String> reasons, Map<String, String> labels) 
         labels.put(id, names.label(l.service()) + " -> " + names.label(l.service(), real));
       }
     }
-    return new Shortage(reasons, labels);
+    return new Shortage(reasons, labels, leftOut.stream().anyMatch(LeftOut::growing));
   }
 
   /** The shortage without entries that had no room before either. */
   public Shortage since(Shortage before) {
     Map<String, String> news = new LinkedHashMap<>(reasons);
     news.keySet().removeAll(before.reasons.keySet());
-    return new Shortage(news, labels);
+    return new Shortage(news, labels, growing && !news.isEmpty());
   }
 
   /** A sentence for each reason. */

@@ -87,9 +87,7 @@ public final class PlaneState {
   public void fault(Diagnosis fault) {
     if (faults.add(fault)) {
       version++;
-      if (!fault.sentence().contains(Plane.LeftOut.GROWING)) {
-        out.event(new JournalEvent.PlaneFailed(fault.sentence()));
-      }
+      out.event(new JournalEvent.PlaneFailed(fault.sentence()));
     }
   }
 
@@ -118,11 +116,18 @@ public final class PlaneState {
       }
     }
     refusal = input.refusal().fact();
-    shortage.lines().forEach(line -> found.add(Diagnosis.of(line)));
+    List<Diagnosis> lacking = shortage.lines().stream().map(Diagnosis::of).toList();
+    found.addAll(lacking);
     if (!refusal.isEmpty()) {
       found.add(input.refusal());
     }
-    found.forEach(this::fault);
+    for (Diagnosis fault : found) {
+      if (shortage.growing() && lacking.contains(fault)) {
+        faults.add(fault); // shown in the status, but no failure for the journal
+      } else {
+        fault(fault);
+      }
+    }
     faults.retainAll(found);
     version++;
     return new TableResult(input.refusal().sentence(), shortage.since(before), news);

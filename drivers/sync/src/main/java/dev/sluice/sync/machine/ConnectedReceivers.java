@@ -62,10 +62,10 @@ public final class ConnectedReceivers<T extends Transport> {
       throw new IOException("it did not say hello");
     }
     link.say(host.hello());
-    String refusal = Greeting.refusal(host.hello(), theirs);
-    if (Greeting.ITSELF.equals(refusal)) {
+    if (Greeting.isItself(host.hello(), theirs)) {
       return null;
     }
+    String refusal = Greeting.refusal(host.hello(), theirs);
     if (refusal != null) {
       throw new IOException(refusal);
     }

@@ -24,9 +24,14 @@ public final class Greeting {
     return new Hello(VERSION, OLDEST, director);
   }
 
+  /** Whether a director has connected to itself. */
+  static boolean isItself(Hello ours, Hello theirs) {
+    return ours.director() == theirs.director();
+  }
+
   /** Why these two cannot go on, in words for the operator of the first; null: they can. */
   public static @Nullable String refusal(Hello ours, Hello theirs) {
-    if (ours.director() == theirs.director()) {
+    if (isItself(ours, theirs)) {
       return ITSELF;
     }
     if (ours.version() < theirs.oldest()) {

@@ -73,6 +73,7 @@ public final class ReceivingLink {
     final long beganNanos;
     boolean greeted;
     boolean incompatible;
+    boolean itself;
 
     /** The message that is being handled, and the stage in which it came. */
     @Nullable Message message;
@@ -227,9 +228,10 @@ public final class ReceivingLink {
         attempt.spokeNanos = host.nanos();
         yield pollPlane(transport);
       }
-      case Next.Leave(String reason) -> {
+      case Next.Leave(String reason, boolean own) -> {
         attempt.incompatible = !attempt.greeted;
-        itself = reason.equals(Greeting.ITSELF);
+        attempt.itself = own;
+        itself = own;
         yield new Step.Close(reason, attempt.incompatible && !itself);
       }
     };
@@ -338,7 +340,7 @@ public final class ReceivingLink {
     status.apart(reason);
     SyncSnapshot.Absence known = contact.absence();
     Instant since = known == null ? host.instant() : known.since();
-    boolean own = reason.equals(Greeting.ITSELF);
+    boolean own = attempt.itself;
     var absence = new SyncSnapshot.Absence(name, site, since, attempt.incompatible, own);
     publish(new Contact(true, null, absence));
     if (!stopped && before != Stage.APART) {

@@ -70,8 +70,12 @@ public final class SyncReceiver {
     /** Nothing forwards here: call {@link #forwards} when something does. */
     record Wait() implements Next {}
 
-    /** Close the connection. */
-    record Leave(String reason) implements Next {}
+    /** Close the connection; {@code itself}: the other end is this director. */
+    record Leave(String reason, boolean itself) implements Next {
+      Leave(String reason) {
+        this(reason, false);
+      }
+    }
   }
 
   /** The present stage. */
@@ -114,7 +118,7 @@ public final class SyncReceiver {
   private Next greeted(Hello theirs, @Nullable Long own) {
     String refusal = stage == Stage.APART ? Greeting.refusal(ours, theirs) : "it said hello twice";
     if (refusal != null) {
-      return new Next.Leave(refusal);
+      return new Next.Leave(refusal, stage == Stage.APART && Greeting.isItself(ours, theirs));
     }
     stage = Stage.SNAPSHOT;
     if (director != theirs.director()) {

@@ -73,7 +73,8 @@ public final class Attachments implements AutoCloseable {
   }
 
   private static final String DROPPED =
-      "instead of xdp-native, as the driver has dropped the program; stop and start sluice to attach it again";
+      Attachment.INSTEAD_OF
+          + "xdp-native, as the driver has dropped the program; stop and start sluice to attach it again";
 
   private final HookPolicy policy;
   private final PlaneMaps maps;

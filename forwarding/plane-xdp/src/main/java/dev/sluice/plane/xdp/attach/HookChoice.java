@@ -3,6 +3,7 @@ package dev.sluice.plane.xdp.attach;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.LinkStack;
 import dev.sluice.linux.netlink.XdpFeatures;
+import dev.sluice.lvs.Plane.Attachment;
 import dev.sluice.plane.xdp.route.HeaderlessDevices;
 import java.util.List;
 import java.util.function.Predicate;
@@ -29,7 +30,7 @@ record HookChoice(Hook hook, String reason) {
     if (!hook.isXdp()) {
       return byTc(reason);
     }
-    String instead = "instead of " + hook.label();
+    String instead = Attachment.INSTEAD_OF + hook.label();
     String obstacle = obstacle(link, stack, driver);
     if (obstacle != null) {
       return byTc(instead + ", as " + obstacle);

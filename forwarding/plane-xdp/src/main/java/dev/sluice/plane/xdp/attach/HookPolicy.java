@@ -2,6 +2,7 @@ package dev.sluice.plane.xdp.attach;
 
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.LinkStack;
+import dev.sluice.lvs.Plane.Attachment;
 import dev.sluice.plane.xdp.maps.Programs.Part;
 import dev.sluice.plane.xdp.options.Options;
 import dev.sluice.plane.xdp.options.XdpMode;
@@ -85,7 +86,7 @@ public final class HookPolicy {
           yield new HookChoice(Hook.XDP_NATIVE, "chosen by native_xdp");
         }
         yield inherited.contains(link.index())
-            ? new HookChoice(Hook.XDP_NATIVE, "inherited from the previous daemon")
+            ? new HookChoice(Hook.XDP_NATIVE, Attachment.INHERITED + " from the previous daemon")
             : new HookChoice(Hook.TCX, "the default");
       }
     };

@@ -138,7 +138,7 @@ final class GrowingPlane implements Plane {
         result.servicesChanged(),
         result.servicesRemoved(),
         result.leftOut().stream()
-            .map(left -> new LeftOut(left.service(), left.reals(), LeftOut.GROWING))
+            .map(left -> new LeftOut(left.service(), left.reals(), LeftOut.GROWING, true))
             .toList());
   }
 

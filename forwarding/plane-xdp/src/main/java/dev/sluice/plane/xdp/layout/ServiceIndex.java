@@ -214,7 +214,7 @@ public final class ServiceIndex {
       }
       offer(moves, seen, other, move);
     }
-    throw new PlaneException(FULL);
+    throw PlaneException.tableFull(FULL);
   }
 
   private static void offer(Deque<Move> moves, Set<Long> seen, long bucket, @Nullable Move before) {

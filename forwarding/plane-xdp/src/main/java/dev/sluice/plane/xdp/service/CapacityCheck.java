@@ -3,11 +3,11 @@ package dev.sluice.plane.xdp.service;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.Plane.LeftOut;
+import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.scheduler.SchedulerKind;
 import dev.sluice.lvs.scheduler.SlotTable;
-import dev.sluice.plane.xdp.layout.ServiceIndex;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -41,6 +41,9 @@ final class CapacityCheck {
   private final boolean fullNat;
   private boolean outgrown;
 
+  /** Whether a full table is the cause of something in {@link #leftOut}. */
+  private boolean lacksRoom;
+
   /** Checks against these tables; fullNat: whether they have room for it. */
   CapacityCheck(RealServerRecords lines, ScheduleMemory pool, boolean fullNat) {
     this.fullNat = fullNat;
@@ -51,7 +54,8 @@ final class CapacityCheck {
   /** Everything that was left out since the last call. */
   List<LeftOut> leftOut() {
     List<LeftOut> all = List.copyOf(leftOut);
-    outgrown = all.stream().anyMatch(l -> ofSize(l.reason()));
+    outgrown = lacksRoom;
+    lacksRoom = false;
     leftOut.clear();
     return all;
   }
@@ -61,22 +65,26 @@ final class CapacityCheck {
     return outgrown;
   }
 
-  private static boolean ofSize(String reason) {
-    return reason.endsWith(AGAIN)
-        || reason.equals(SCHEDULES)
-        || reason.equals(FULL_NAT)
-        || reason.equals(IPV6)
-        || reason.equals(ServiceIndex.FULL);
-  }
-
   /** Adds a service that is not in force as desired. */
   void leaveOut(VirtualServer.Key service, String reason) {
     leftOut.add(new LeftOut(service, List.of(), reason));
   }
 
+  /** Adds a service whose change has failed. */
+  void leaveOut(VirtualServer.Key service, PlaneException failure) {
+    lacksRoom |= failure.isTableFull();
+    leaveOut(service, String.valueOf(failure.getMessage()));
+  }
+
+  /** Adds a service that would fit into a plane with larger tables. */
+  void noRoomFor(VirtualServer.Key service, String reason) {
+    lacksRoom = true;
+    leaveOut(service, reason);
+  }
+
   /** Leaves out a service, as the plane has its maximum. */
   void noNumberFor(VirtualServer.Key service, int most) {
-    leaveOut(service, "a plane holds %,d services".formatted(most) + AGAIN);
+    noRoomFor(service, "a plane holds %,d services".formatted(most) + AGAIN);
   }
 
   /**
@@ -93,7 +101,7 @@ final class CapacityCheck {
               .map(ServiceTable.Real::key)
               .toList();
       if (!without.isEmpty()) {
-        return without(desired, without, FULL_NAT);
+        return withoutSurplus(desired, without, FULL_NAT);
       }
     }
     if (known == null && desired.reals().size() <= lines.free() && pool.hasRoom(least(desired))) {
@@ -117,10 +125,10 @@ final class CapacityCheck {
     if (places > has && !pool.hasRoom(places)) {
       ServiceTable.Service kept = desired;
       if (known != null && rescheduled) {
-        leaveOut(desired.key(), SCHEDULES);
+        noRoomFor(desired.key(), SCHEDULES);
         kept = with(desired, known.scheduling, desired.reals());
       }
-      return without(kept, newcomers, SCHEDULES);
+      return withoutSurplus(kept, newcomers, SCHEDULES);
     }
     int free = lines.free();
     List<RealKey> surplus = new ArrayList<>();
@@ -132,10 +140,16 @@ final class CapacityCheck {
     }
     return surplus.isEmpty()
         ? desired
-        : without(
+        : withoutSurplus(
             desired,
             surplus,
             "this plane holds %,d real servers".formatted(lines.limit() - 1) + AGAIN);
+  }
+
+  private ServiceTable.Service withoutSurplus(
+      ServiceTable.Service service, List<RealKey> surplus, String reason) {
+    lacksRoom |= !surplus.isEmpty();
+    return without(service, surplus, reason);
   }
 
   /** Leaves out these servers, and returns the service with its others. */

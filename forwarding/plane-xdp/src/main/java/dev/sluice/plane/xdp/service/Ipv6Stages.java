@@ -72,7 +72,7 @@ public final class Ipv6Stages {
   void prepare(Map<VirtualServer.Key, ServiceTable.Service> services, CapacityCheck capacity) {
     if (!room) {
       for (var key : services.keySet().stream().filter(VirtualServer.Key::ipv6).toList()) {
-        capacity.leaveOut(key, CapacityCheck.IPV6);
+        capacity.noRoomFor(key, CapacityCheck.IPV6);
         services.remove(key);
       }
     }

@@ -118,7 +118,7 @@ final class ScheduleRings {
     }
     if (extent == null) {
       service.sequence = sequence;
-      throw new PlaneException(CapacityCheck.SCHEDULES);
+      throw PlaneException.tableFull(CapacityCheck.SCHEDULES);
     }
     service.roster = roster;
     int which = 1 - service.activeRing;

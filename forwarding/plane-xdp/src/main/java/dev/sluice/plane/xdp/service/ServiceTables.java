@@ -217,7 +217,7 @@ public final class ServiceTables {
       change.run();
       whole = true;
     } catch (PlaneException e) {
-      capacity.leaveOut(key, String.valueOf(e.getMessage()));
+      capacity.leaveOut(key, e);
     } finally {
       Service service = services.get(key);
       if (service != null) {
