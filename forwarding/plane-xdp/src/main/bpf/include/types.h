@@ -678,7 +678,7 @@ enum signal {
 /* The clients of one family whose replies have the same route: stages/default_route.h */
 struct default_route {
 	__u32 renewed; /* jiffies: when Java last knew all of this to be true; 0: it is not */
-	__u32 longest; /* bytes of a reply that every path MTU allows */
+	__u32 spare;
 	struct address stand_in;
 	/* Bits of the clients that may have another route: by the first 16 bits; IPv6 also by those ^ the next 16. */
 	__u64 wide[PREFIX_WORDS];

@@ -20,13 +20,14 @@
 
 #define IP6_FLOW_LABEL 0x000fffff
 
-static __always_inline __u64 prefix_bit(const __u64 *words, __u16 prefix)
+static __always_inline __u64 prefix_bit(const __u64 *words, __u32 prefix)
 {
-	return READ(words[prefix / 64]) >> prefix % 64 & 1;
+	OPAQUE(prefix); /* else clang cuts it before an exclusive or, after which Linux 6.1 knows no limit */
+	return READ(words[prefix / 64 % PREFIX_WORDS]) >> prefix % 64 & 1;
 }
 
-/* The stand-in for a reply of so many bytes to the client whose address begins with this word; 0: it has none. */
-static __always_inline struct address *stand_in_for(struct packet *p, __be32 client, __u32 bytes)
+/* The stand-in for the client whose address begins with this word; 0: it has none. */
+static __always_inline struct address *stand_in_for(struct packet *p, __be32 client)
 {
 	__u32 family = is_ipv6(p), first = bpf_ntohl(client), renewed;
 	struct default_route *d = bpf_map_lookup_elem(&default_routes, &family);
@@ -35,8 +36,8 @@ static __always_inline struct address *stand_in_for(struct packet *p, __be32 cli
 		return 0;
 	renewed = READ(d->renewed);
 	d = BEHIND(d, renewed);
-	if (!is_within(renewed, clock_now(), DEFAULT_ROUTE_LEASE) || bytes > READ(d->longest) ||
-	    prefix_bit(d->wide, first >> 16) || (is_ipv6(p) && prefix_bit(d->narrow, first >> 16 ^ first)))
+	if (!is_within(renewed, clock_now(), DEFAULT_ROUTE_LEASE) || prefix_bit(d->wide, first >> 16) ||
+	    (is_ipv6(p) && prefix_bit(d->narrow, first >> 16 ^ first)))
 		return 0;
 	return &d->stand_in;
 }
@@ -44,7 +45,7 @@ static __always_inline struct address *stand_in_for(struct packet *p, __be32 cli
 /* The route of a reply to this client, of which IPv4 has one word; 0: leave it to the full program. */
 static __always_inline struct route *find_fast_route(struct packet *p, const struct address *client)
 {
-	const struct address *stand_in = stand_in_for(p, client->word[0], longest_of(p));
+	const struct address *stand_in = stand_in_for(p, client->word[0]);
 	__u32 class = traffic_class(p);
 	struct route *route;
 	int found;

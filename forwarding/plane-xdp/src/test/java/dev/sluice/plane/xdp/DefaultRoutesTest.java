@@ -82,8 +82,12 @@ class DefaultRoutesTest {
 
     /** The router of each client's reply. */
     List<Integer> routers(int data) {
+      return routers(Frame.ACK, data);
+    }
+
+    List<Integer> routers(int flags, int data) {
       return IntStream.range(0, CLIENTS)
-          .mapToObj(i -> send(server(), 80, client(i), 1024, Frame.ACK, data))
+          .mapToObj(i -> send(server(), 80, client(i), 1024, flags, data))
           .map(out -> out.forwarded(Rig.Hook.TC) ? out.server() : NOT_SENT)
           .toList();
     }
@@ -100,7 +104,7 @@ class DefaultRoutesTest {
           PATIENCE,
           () -> {
             tick.run();
-            return routers(0).equals(routers(from, to, router));
+            return routers(ipv6 ? 1440 : 1460).equals(routers(from, to, router));
           });
     }
 
@@ -173,7 +177,8 @@ class DefaultRoutesTest {
               () -> {
                 d.plane.followNetwork();
                 List<Integer> routers = d.routers(0);
-                return routers.containsAll(List.of(2, 3)) && routers.equals(d.routers(1300));
+                List<Integer> ofStages = d.routers(Frame.SYN | Frame.ACK, 0);
+                return routers.containsAll(List.of(2, 3)) && routers.equals(ofStages);
               });
         });
   }
@@ -181,7 +186,7 @@ class DefaultRoutesTest {
   /** Only a daemon that misses a notification can show which replies share a lookup. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void onlyShortRepliesShareALookupAndOnlyWhileTheDaemonLives(boolean ipv6) throws Exception {
+  void fullSizeRepliesShareALookupButOnlyWhileTheDaemonLives(boolean ipv6) throws Exception {
     with(
         ipv6,
         d -> {
@@ -192,10 +197,12 @@ class DefaultRoutesTest {
             deaf.tick();
             d.ip("route add " + d.sixteen(16) + " via " + d.router(3));
             d.await("one lookup for all", 0, 0, 2, deaf::tick);
-            deaf.tick();
-            assertThat(d.routers(ipv6 ? 1221 : 513))
-                .as("replies that a path MTU may forbid")
-                .isEqualTo(Director.routers(16, 32, 3));
+            if (!ipv6) {
+              d.host.sysctl("net.ipv4.ip_forward_use_pmtu", "1");
+              d.await("a lookup for each path MTU", 16, 32, 3, deaf::tick);
+              d.host.sysctl("net.ipv4.ip_forward_use_pmtu", "0");
+              d.await("one lookup again", 0, 0, 2, deaf::tick);
+            }
             d.await("the end of the lease", 16, 32, 3, () -> {});
           }
         });

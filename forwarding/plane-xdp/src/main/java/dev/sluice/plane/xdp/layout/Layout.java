@@ -816,7 +816,6 @@ public final class Layout {
   public static final class DefaultRoute {
     public static final int SIZE = 16408;
     public static final int RENEWED = 0; // __u32
-    public static final int LONGEST = 4; // __u32
     public static final int STAND_IN = 8; // struct address
     public static final int WIDE = 24; // __u64[1024]
     public static final int NARROW = 8216; // __u64[1024]

@@ -33,11 +33,6 @@ public final class DefaultRoutes implements AutoCloseable {
   /** Ticks between two readings while the kernel reports no change. */
   private static final int AUDIT_TICKS = 60;
 
-  /** No learned path MTU is lower: the default of {@code min_pmtu}, and RFC 8200, section 5. */
-  private static final int LEAST_PATH_MTU = 552;
-
-  private static final int LEAST_PATH_MTU6 = 1280;
-
   /** Link-local, multicast and loopback addresses: bpf_ipv6_fib_lookup refuses them by itself. */
   private static final List<Prefix> SCOPED6 =
       List.of(new Prefix(0xfe80_0000, 10), new Prefix(0xff00_0000, 8), new Prefix(0, 32));
@@ -128,7 +123,7 @@ public final class DefaultRoutes implements AutoCloseable {
 
     void renew(int now) {
       if (valid) {
-        SharedMemory.putInt(record, Layout.DefaultRoute.RENEWED, now);
+        SharedMemory.putInt(record, Layout.DefaultRoute.RENEWED, usesPathMtus() ? 0 : now);
       }
     }
 
@@ -149,7 +144,6 @@ public final class DefaultRoutes implements AutoCloseable {
           ipv6 ? Addresses.ofHalves((long) free << 48, 1) : Addresses.ofBits(free << 16 | 1);
       SharedMemory.letProgramsPass();
       AddressBytes.write(record, Layout.DefaultRoute.STAND_IN, standIn);
-      record.set(JAVA_INT, Layout.DefaultRoute.LONGEST, ipv6 ? LEAST_PATH_MTU6 : leastPathMtu());
       write(Layout.DefaultRoute.WIDE, wide);
       write(Layout.DefaultRoute.NARROW, narrow);
       valid = true;
@@ -176,9 +170,9 @@ public final class DefaultRoutes implements AutoCloseable {
       record.asSlice(at).copyFrom(MemorySegment.ofArray(words));
     }
 
-    /** Older kernels show the setting only in the first network namespace. */
-    private static int leastPathMtu() {
-      return Sysctl.read("net/ipv4/route/min_pmtu").map(Integer::parseInt).orElse(LEAST_PATH_MTU);
+    /** Forwarding ignores the path MTUs of single clients, unless IPv4's is told otherwise. */
+    private boolean usesPathMtus() {
+      return !ipv6 && !Sysctl.read("net/ipv4/ip_forward_use_pmtu").orElse("0").equals("0");
     }
   }
 }
