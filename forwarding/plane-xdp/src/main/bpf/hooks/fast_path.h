@@ -341,7 +341,8 @@ static __always_inline int hook_fast_direct(HOOK_CTX *ctx, struct packet *p, str
 	mtu = READ(plain->mtu[HOOK]);
 	if (unlikely(p->ip_bytes > mtu))
 		return hook_or_step(ctx, family, hook_fast_other(ctx, p->data, family, real, c, meta));
-	if (unlikely(!keep_alive(c, meta, now) || !count_fast_packet(number, p->ip_bytes)))
+	if (unlikely((!keep_alive(c, meta, now) && !keep_closing(c, meta, now)) ||
+		     !count_fast_packet(number, p->ip_bytes)))
 		return hook_or_step(ctx, family, TO_STAGES);
 	plain = BEHIND(plain, mtu);
 	ifindex = READ(plain->ifindex);
@@ -409,8 +410,10 @@ static __always_inline int hook_fast(HOOK_CTX *ctx, void *data, __u32 family)
 	if (unlikely(is_full_service(endpoint)))
 		return hook_fast_full(ctx, data, family, service, endpoint);
 	c = find_request_conn(&p, service, endpoint, &meta);
-	if (unlikely(!c))
+	if (unlikely(!c)) {
+		fetch_for_promotion(data, family);
 		return hook_or_step(ctx, family, TO_STAGES);
+	}
 	return hook_fast_direct(ctx, &p, c, meta, now);
 }
 

@@ -210,6 +210,28 @@ __noinline int choose_least_of_few(struct pick *p)
 	return l->best ? (int)l->best : -VERDICT_NO_SERVER;
 }
 
+/* The same for plain wlc, a cluster's default: in registers, and without a branch that depends on the loads. */
+__noinline int choose_wlc_of_few(struct pick *p)
+{
+	__u64 best = 0, best_cost = 1, best_weight = 0;
+
+	if (!p)
+		return -VERDICT_BROKEN;
+#pragma nounroll
+	for (__u32 i = 0; i < POOL_LINE && i < READ(p->count); i++) {
+		struct candidate c;
+		__s64 better;
+
+		look_at(&c, pool_at(p->base + i), 0, 1);
+		better = (__s64)(overhead_of(&c) * best_weight - best_cost * c.weight) >> 63;
+		OPAQUE(better);
+		best ^= (best ^ c.number) & better;
+		best_cost ^= (best_cost ^ overhead_of(&c)) & better;
+		best_weight ^= (best_weight ^ c.weight) & better;
+	}
+	return best ? (int)best : -VERDICT_NO_SERVER;
+}
+
 __noinline int choose_least(struct pick *p)
 {
 	struct least *l = p ? begin_search(p) : 0;
@@ -226,6 +248,7 @@ __noinline int choose_least(struct pick *p)
 	else
 		l->times = own->uses < 2 ? 2 : own->uses > processors() ? processors() : own->uses;
 	own = own_scan(p);
+	OPAQUE(own); /* else clang keeps a flag for it on the stack, which Linux 6.1 does not follow */
 	if (own && (own->uses - 1) * p->count >= SCAN_BUDGET)
 		sample(l, p, own);
 	if (!l->best) {

@@ -378,6 +378,15 @@ static __always_inline __u32 lock_number(struct flow *f)
 	return CUT_TO_locks(f->hash >> (64 - LOCK_BITS));
 }
 
+/* Reads the flow's lock early, so that its cache miss overlaps with others. */
+static __always_inline void fetch_lock(struct flow *f)
+{
+	struct lock *lock = AT(locks, lock_number(f));
+
+	if (lock)
+		(void)READ(lock->held);
+}
+
 /*
  * Locks this key, so that no other processor opens the same connection; 0: another one held it too
  * long.

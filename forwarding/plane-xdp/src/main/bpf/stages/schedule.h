@@ -87,7 +87,9 @@ static __always_inline int choose(struct ring *ring, struct pick *p)
 	case POLICY_NQ:
 	case POLICY_FO:
 	case POLICY_OVF:
-		return opens_alone() && p->count <= POOL_LINE ? choose_least_of_few(p) : choose_least(p);
+		if (!opens_alone() || p->count > POOL_LINE)
+			return choose_least(p);
+		return p->policy == POLICY_WLC ? choose_wlc_of_few(p) : choose_least_of_few(p);
 	case POLICY_TWOS:
 		return choose_twos(p);
 	case POLICY_SH:

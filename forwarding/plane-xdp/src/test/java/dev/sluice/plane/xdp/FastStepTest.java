@@ -5,14 +5,22 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat;
+import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.linux.bpf.Jiffies;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Access;
 import dev.sluice.lvs.ServiceTable.Features;
+import dev.sluice.lvs.ServiceTable.Force;
+import dev.sluice.lvs.ServiceTable.Lost;
+import dev.sluice.lvs.ServiceTable.LostServer;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
+import dev.sluice.lvs.ServiceTable.Timeouts;
 import dev.sluice.lvs.Trace;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
@@ -22,8 +30,10 @@ import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -36,6 +46,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class FastStepTest {
   private static final long SEED = Long.getLong("sluice.seed", 1);
   private static final int PACKETS = 3000;
+  private static final String LOCAL = "10.2.0.254";
   private static final int FIN = Frame.FIN | Frame.ACK;
   private static final int[] FLAGS = {
     Frame.SYN, Frame.SYN, Frame.ACK, Frame.ACK, Frame.ACK, FIN, Frame.FIN, Frame.RST, 0
@@ -50,14 +61,45 @@ class FastStepTest {
       return vip.contains(":") ? "2001:db8:c::7" : "198.51.100.7";
     }
 
-    ServiceTable.Service service() {
+    ServiceTable.Service service(Lost lost, LostServer lostServer, Timeouts timeouts) {
       boolean nat = method == ForwardingMethod.NAT;
+      var features =
+          new Features(
+              false,
+              null,
+              timeouts,
+              lostServer,
+              Access.EVERYBODY,
+              0,
+              Features.NONE.synProxy(),
+              Force.ALWAYS,
+              method != ForwardingMethod.TUN,
+              false,
+              false);
+      var key = new RealKey(Rig.ip(server), 80);
+      var local =
+          method == ForwardingMethod.FULLNAT
+              ? new FullNat(List.of(Rig.ip(LOCAL)), ClientAddress.HIDDEN)
+              : FullNat.PLAIN;
       return new ServiceTable.Service(
           Rig.key(Protocol.TCP, vip, 80),
           Scheduling.of("wlc"),
           nat ? new Persistence(300, vip.contains(":") ? 128 : 32) : Persistence.NONE,
-          Features.NONE.withRedispatch(method != ForwardingMethod.TUN),
-          List.of(new Real(new RealKey(Rig.ip(server), 80), 1, method)));
+          features,
+          List.of(
+              new Real(key, lost == Lost.NO ? 1 : 0, method, 0, 0, Tunnel.ipip(), local, lost)));
+    }
+
+    ServiceTable.Service service() {
+      return service(Lost.NO, LostServer.PLANE, Timeouts.PLANE);
+    }
+
+    /** Now and then its server is lost, or it has timeouts of its own. */
+    ServiceTable.Service service(Random random) {
+      return service(
+          random.nextInt(4) == 0 ? Lost.values()[random.nextInt(Lost.values().length)] : Lost.NO,
+          LostServer.values()[random.nextInt(LostServer.values().length)],
+          random.nextInt(8) == 0 ? new Timeouts(5, 2, 0) : Timeouts.PLANE);
     }
 
     byte[] request(int port, int flags) {
@@ -78,6 +120,12 @@ class FastStepTest {
           new Kind("2001:db8:9::b", "2001:db8:2::15", ForwardingMethod.NAT),
           new Kind("2001:db8:9::c", "2001:db8:2::16", ForwardingMethod.TUN));
 
+  /** Its segments that change an entry are for the stages, as the local port follows them. */
+  private static final Kind FULL_NAT =
+      new Kind("192.0.2.13", "10.2.0.17", ForwardingMethod.FULLNAT);
+
+  private static final List<Kind> ALL = Stream.concat(KINDS.stream(), Stream.of(FULL_NAT)).toList();
+
   private static byte[] segment(String from, int port, String to, int toPort, int flags) {
     return from.contains(":")
         ? Ip6.frame(Ip6.packet(from, to, Ip6.TCP, 64, Ip6.tcp(from, port, to, toPort, flags, 0)))
@@ -85,8 +133,12 @@ class FastStepTest {
   }
 
   private static Rig open() {
-    Rig rig = Rig.open();
-    rig.apply(new ServiceTable(KINDS.stream().map(Kind::service).toList()));
+    Rig rig = Rig.open(Rig.options().withFullNat(true));
+    rig.apply(new ServiceTable(ALL.stream().map(Kind::service).toList()));
+    MemorySegment sources = rig.plane.maps().sources;
+    for (long real = 1; real <= ALL.size(); real++) {
+      sources.set(JAVA_INT, real * Layout.Source.SIZE + Layout.Source.NEXT, 0); // the same ports
+    }
     rig.plane.maps().changes.start(ChangeFlags.QUIET_SECONDS * Jiffies.perSecond());
     return rig;
   }
@@ -148,12 +200,16 @@ class FastStepTest {
     List<String> seen = new ArrayList<>();
     Random random = new Random(SEED);
     try (Rig rig = open()) {
+      Map<Integer, Integer> localPorts = new HashMap<>();
       if (traced) {
         Trace _ = rig.plane.trace(new Trace.Filter(null, 1, false), -1);
       }
       MemorySegment streaks = rig.plane.maps().map("streaks").mmap();
       double now = 1000;
       for (int i = 0; i < PACKETS; i++) {
+        if (i % 100 == 0) {
+          rig.apply(new ServiceTable(ALL.stream().map(kind -> kind.service(random)).toList()));
+        }
         if (random.nextInt(20) == 0) {
           now += PAUSES[random.nextInt(PAUSES.length)];
           rig.plane.setClock(now);
@@ -164,23 +220,35 @@ class FastStepTest {
           rig.plane.set(knobs.build());
           rig.plane.awaitConnections(random.nextInt(3) == 0);
         }
-        seen.add(send(rig, hook, random, i / 300) + "\n" + state(rig, streaks));
+        seen.add(send(rig, hook, random, i / 300, localPorts) + "\n" + state(rig, streaks));
       }
-      assertThat(fastPackets(rig) > PACKETS / 3).as("the fast path was used").isEqualTo(!traced);
+      assertThat(fastPackets(rig))
+          .as("packets of the fast path")
+          .isBetween(traced ? 0L : PACKETS / 5, traced ? 0L : PACKETS);
     }
     return seen;
   }
 
-  private static String send(Rig rig, Hook hook, Random random, int firstPort) {
-    Kind kind = KINDS.get(random.nextInt(KINDS.size()));
+  private static String send(
+      Rig rig, Hook hook, Random random, int firstPort, Map<Integer, Integer> localPorts) {
+    Kind kind = ALL.get(random.nextInt(ALL.size()));
     int port = 1000 + firstPort + random.nextInt(2);
     int flags = FLAGS[random.nextInt(FLAGS.length)];
-    if (kind.method == ForwardingMethod.NAT && random.nextInt(3) == 0) {
-      // Its way out depends on this machine's routes.
-      Outcome _ = rig.send(hook, kind.reply(port, flags | Frame.ACK));
+    if (kind.method.translates() && random.nextInt(3) == 0) {
+      byte[] reply =
+          kind.equals(FULL_NAT)
+              ? segment(kind.server, 80, LOCAL, localPorts.getOrDefault(port, 1), flags | Frame.ACK)
+              : kind.reply(port, flags | Frame.ACK);
+      Outcome _ = rig.send(hook, reply); // its way out depends on this machine's routes
       return "a reply with flags " + flags + " of " + kind;
     }
     Outcome out = rig.send(hook, kind.request(port, flags));
+    if (kind.equals(FULL_NAT) && out.forwarded(hook)) {
+      localPorts.put(port, Ip4.u16(out.bytes(), 34));
+    }
+    if (out.refused()) {
+      return "flags " + flags + " refused by " + kind; // an ICMP error has a random ID
+    }
     return "flags %d to %s: %d %s"
         .formatted(flags, kind, out.action(), HexFormat.of().formatHex(out.bytes()));
   }

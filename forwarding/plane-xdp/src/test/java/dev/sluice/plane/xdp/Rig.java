@@ -1,6 +1,7 @@
 package dev.sluice.plane.xdp;
 
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
@@ -218,6 +219,8 @@ final class Rig implements AutoCloseable {
   /** Gives all servers next hops on this device. */
   void resolve(int ifindex) {
     RealServerRecords lines = new RealServerRecords(plane.maps().reals);
+    int features = plane.maps().config.get(JAVA_INT, Layout.Config.FEATURES);
+    lines.fastPath((features & Layout.NO_FAST_PATH) == 0);
     for (int r = 1; r < lines.limit(); r++) {
       if ((lines.flags(r) & Layout.REAL_USED) != 0) {
         InetAddress address = lines.key(r).address();
