@@ -30,6 +30,12 @@
 /* In `answers`, for IPv4 with full NAT: requests whose ends are recorded as their server sees them; its replies. */
 #define PLAN_RECORDS 2
 #define PLAN_REPLIES 3
+/* In `in_turn`: whole short connections, whose packets `next` counts. */
+#define PLAN_SHORT 2
+
+#define SHORT_PACKETS 6
+/* So many other clients begin between two packets of one: 2,050 connections are open. */
+#define SHORT_LAG 410
 
 struct plan {
 	__u32 mask; /* clients - 1 */
@@ -87,6 +93,8 @@ static __always_inline __u32 next_flow(void)
 	if (plan.in_turn) {
 		r = plan.next;
 		plan.next = r + 1;
+		if (plan.in_turn == PLAN_SHORT)
+			r = r / SHORT_PACKETS - r % SHORT_PACKETS * SHORT_LAG;
 		return r & plan.mask;
 	}
 	r ^= r << 13;
@@ -94,6 +102,15 @@ static __always_inline __u32 next_flow(void)
 	r ^= r << 5;
 	plan.random = r;
 	return (r & plan.mask) + plan.next;
+}
+
+/* The flags of the packet that next_flow() has counted. */
+static __always_inline void write_short_flags(__u8 *tcp)
+{
+	__u64 flags = 0x101110181002; /* from the lowest byte: SYN, ACK, request, ACK, FIN, ACK */
+
+	if (plan.in_turn == PLAN_SHORT)
+		tcp[13] = flags >> (plan.next - 1) % SHORT_PACKETS * 8;
 }
 
 /* Clients use any of 32,768 ports. Not in turn: that would place their connections in an order. */
@@ -181,6 +198,7 @@ static __always_inline int write_frame(void *data, void *end)
 			*(__u32 *)(data + SOURCE6_AT) = client;
 			*(__u32 *)(data + DESTINATION6_AT) = service;
 			*(__u16 *)(data + PORTS6_AT) = port_of(flow);
+			write_short_flags(data + PORTS6_AT);
 		}
 	} else if (plan.answers == PLAN_REPLIES) {
 		write_reply(data + SOURCE4_AT, flow);
@@ -191,6 +209,7 @@ static __always_inline int write_frame(void *data, void *end)
 		*(__u32 *)(data + SOURCE4_AT) = client;
 		*(__u32 *)(data + DESTINATION4_AT) = service;
 		*(__u16 *)(data + PORTS4_AT) = port_of(flow);
+		write_short_flags(data + PORTS4_AT);
 		if (plan.answers == PLAN_RECORDS)
 			plan.unrecorded = flow + 1;
 	}

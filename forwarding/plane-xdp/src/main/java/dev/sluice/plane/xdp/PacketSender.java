@@ -236,6 +236,15 @@ public final class PacketSender implements AutoCloseable {
     plan.set(JAVA_INT, Plan.NEXT, first);
   }
 
+  /**
+   * From now on sends whole short connections, interleaved: each client's SYN, ACK, request, ACK,
+   * FIN and ACK. With each six packets a client begins, and earlier ones go on.
+   */
+  public void shortConnections(int firstClient) {
+    clients(1 << 30, true, firstClient * PacketSenderLayout.SHORT_PACKETS);
+    plan.set(JAVA_INT, Plan.IN_TURN, PacketSenderLayout.PLAN_SHORT);
+  }
+
   /** The clients' addresses and ports. */
   public enum Crowd {
     /** Each address once, with any port. */

@@ -16,6 +16,9 @@ public final class PacketSenderLayout {
   public static final int PLAN_REPLACED = 2;
   public static final int PLAN_RECORDS = 2;
   public static final int PLAN_REPLIES = 3;
+  public static final int PLAN_SHORT = 2;
+  public static final int SHORT_PACKETS = 6;
+  public static final int SHORT_LAG = 410;
   public static final int CROWD_STREWN = 0;
   public static final int CROWD_PORTS = 1;
   public static final int CROWD_ADDRESSES = 2;

@@ -6,6 +6,7 @@ import dev.sluice.plane.xdp.DetachedPlane;
 import dev.sluice.plane.xdp.PacketSender;
 import dev.sluice.plane.xdp.PacketSender.Hook;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * Clients of a service as a {@code cluster} block makes it: direct routing, {@code wlc}, {@code
@@ -13,23 +14,15 @@ import java.util.List;
  * nobody has to wait for a silence. Times are nanoseconds per packet, without the sender's own.
  */
 final class DirectClients implements AutoCloseable {
-  /** A packet from the client of a short connection. */
-  record Step(String name, int flags) {}
+  /** Of the client of an HTTP request: {@link PacketSender#shortConnections}. */
+  private static final int PACKETS = 6;
 
-  /** Those of an HTTP request. */
-  static final List<Step> SHORT =
-      List.of(
-          new Step("SYN", Frames.SYN),
-          new Step("first ACK", Frames.ACK),
-          new Step("request", Frames.ACK | Frames.PSH),
-          new Step("ACK of the response", Frames.ACK),
-          new Step("FIN", Frames.FIN | Frames.ACK),
-          new Step("last ACK", Frames.ACK));
+  /** Closed connections stay for two minutes, and so for six blocks. */
+  private static final int SECONDS_A_BLOCK = 20;
 
-  /** Connections that are open at the same time. */
-  private static final int AT_ONCE = 2048;
+  private static final int BLOCKS_KEPT = 6;
 
-  /** Established connections that send in one block. */
+  /** Connections that send in one block. */
   private static final int BLOCK = 1 << 15;
 
   private final DetachedPlane plane = DetachedPlane.withClock(Frames.PLANE);
@@ -49,26 +42,44 @@ final class DirectClients implements AutoCloseable {
     frame = Frames.stamped(Frames.request(ForwardingMethod.DR, ipv6));
   }
 
-  /** Fills the table with so many connections, which are established or have been closed. */
-  void fill(int count, boolean closed) {
+  /** Fills the table with so many established connections. */
+  void establish(int count) {
     for (; clients < count; clients += BLOCK) {
-      for (Step step : SHORT.subList(0, closed ? SHORT.size() : 2)) {
-        double _ = send(Hook.TC, step.flags, clients, BLOCK);
-      }
+      double _ = send(Hook.TC, Frames.SYN, clients, BLOCK);
+      double _ = send(Hook.TC, Frames.ACK, clients, BLOCK);
     }
     pass(1);
     double _ = send(Hook.TC, Frames.ACK, 0, clients);
     plane.settle();
   }
 
-  /** New clients go through the steps of {@link #SHORT} together; the time of each step. */
-  double[] shortConnections(Hook hook) {
-    pass(0.1);
+  /** Sends short connections until as many entries expire as are made. */
+  void beginShortConnections() {
+    // The first block also has the later packets of connections that nobody has begun.
+    atTc.requests(frame);
+    atTc.shortConnections(clients);
+    double _ = atTc.send(plane.tc(), PACKETS * BLOCK);
+    clients += BLOCK;
+    for (int i = 0; i < BLOCKS_KEPT; i++) {
+      double _ = shortConnections(Hook.TC);
+    }
+  }
+
+  /** The next block of short connections; the time for all packets of one. */
+  double shortConnections(Hook hook) {
+    pass(SECONDS_A_BLOCK);
+    plane.settle();
     plane.takeChanges();
-    clients += AT_ONCE;
-    return SHORT.stream()
-        .mapToDouble(step -> send(hook, step.flags, clients - AT_ONCE, AT_ONCE))
-        .toArray();
+    int first = clients;
+    clients += BLOCK;
+    return PACKETS
+        * time(
+            hook,
+            PACKETS * BLOCK,
+            sender -> {
+              sender.requests(frame);
+              sender.shortConnections(first);
+            });
   }
 
   /**
@@ -94,15 +105,24 @@ final class DirectClients implements AutoCloseable {
   }
 
   private double send(Hook hook, int flags, int first, int count) {
+    return time(
+        hook,
+        count,
+        sender -> {
+          sender.requests(flags == Frames.SYN ? Frames.syn(frame) : frame);
+          sender.flags(flags);
+          sender.clients(1 << 30, true, first);
+        });
+  }
+
+  private double time(Hook hook, int packets, Consumer<PacketSender> plan) {
     PacketSender sender = hook == Hook.TC ? atTc : atXdp;
-    sender.requests(flags == Frames.SYN ? Frames.syn(frame) : frame);
-    sender.flags(flags);
-    sender.clients(1 << 30, true, first);
-    double own = sender.send(sender.reference("r0_nothing"), count);
+    plan.accept(sender);
+    double own = sender.send(sender.reference("r0_nothing"), packets);
     Verdicts verdicts = new Verdicts(plane);
-    sender.clients(1 << 30, true, first);
-    double all = sender.send(hook == Hook.TC ? plane.tc() : plane.xdp(), count);
-    verdicts.requireForwarded("TCP flags " + flags, count);
+    plan.accept(sender);
+    double all = sender.send(hook == Hook.TC ? plane.tc() : plane.xdp(), packets);
+    verdicts.requireForwarded("direct routing", packets);
     return all - own;
   }
 

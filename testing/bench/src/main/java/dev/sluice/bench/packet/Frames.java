@@ -26,7 +26,6 @@ public final class Frames {
   public static final int FIN = 0x01;
   public static final int SYN = 0x02;
   public static final int RST = 0x04;
-  public static final int PSH = 0x08;
   public static final int ACK = 0x10;
 
   /** A plane that is attached to nothing. */

@@ -1,6 +1,5 @@
 package dev.sluice.bench.packet;
 
-import dev.sluice.bench.packet.DirectClients.Step;
 import dev.sluice.bench.packet.FullNatBench.Variant;
 import dev.sluice.bench.packet.Rounds.Candidate;
 import dev.sluice.bench.packet.Rounds.Kind;
@@ -11,7 +10,7 @@ import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.plane.xdp.DetachedPlane;
 import dev.sluice.plane.xdp.PacketSender;
 import dev.sluice.plane.xdp.PacketSender.Hook;
-import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.DoubleSupplier;
@@ -24,10 +23,6 @@ import java.util.stream.Stream;
 public final class WholeBench {
   private static final int MILLION = 1 << 20;
 
-  /** Closed connections stay for two minutes: these are of 2,200 a second. */
-  private static final int CLOSED = 1 << 18;
-
-  private static final String WHOLE = "whole connection";
   private static final List<Boolean> IPV6 = List.of(false, true);
   private static final List<Hook> HOOKS = List.of(Hook.TC, Hook.XDP);
 
@@ -46,7 +41,9 @@ public final class WholeBench {
 
   private void measure() {
     if (run.includes("short")) {
-      IPV6.forEach(this::shortConnections);
+      try (Table table = run.table("a short connection", "tc, ns", "XDP, ns")) {
+        IPV6.forEach(ipv6 -> shortConnections(table, ipv6));
+      }
     }
     if (Stream.of("silence", "nat", "fullnat").noneMatch(run::includes)) {
       return;
@@ -64,30 +61,19 @@ public final class WholeBench {
     }
   }
 
-  private void shortConnections(boolean ipv6) {
-    Figures figures = new Figures();
+  private void shortConnections(Table table, boolean ipv6) {
     try (DirectClients clients = new DirectClients(ipv6)) {
-      clients.fill(CLOSED, true);
-      for (int round = 0; round < rounds; round++) {
-        for (Hook hook : HOOKS) {
-          double[] times = clients.shortConnections(hook);
-          for (int i = 0; i < times.length; i++) {
-            figures.add(hook + DirectClients.SHORT.get(i).name(), times[i]);
-          }
-          figures.add(hook + WHOLE, Arrays.stream(times).sum());
-        }
-      }
-    }
-    try (Table table = run.table("direct routing, " + family(ipv6), "tc, ns", "XDP, ns")) {
-      Stream.concat(DirectClients.SHORT.stream().map(Step::name), Stream.of(WHOLE))
-          .forEach(name ->
-              table.row(name, figures.inner(Hook.TC + name), figures.inner(Hook.XDP + name)));
+      clients.beginShortConnections();
+      Map<String, DoubleSupplier> blocks = new LinkedHashMap<>();
+      HOOKS.forEach(hook -> blocks.put(hook.name(), () -> clients.shortConnections(hook)));
+      Figures net = Figures.inTurn(1, rounds, blocks);
+      table.row(family(ipv6), net.inner(Hook.TC.name()), net.inner(Hook.XDP.name()));
     }
   }
 
   private void silence(Table table, boolean ipv6) {
     try (DirectClients clients = new DirectClients(ipv6)) {
-      clients.fill(MILLION, false);
+      clients.establish(MILLION);
       clients.pass(10);
       for (Hook hook : HOOKS) {
         compare(
