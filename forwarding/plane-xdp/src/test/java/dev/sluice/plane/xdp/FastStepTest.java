@@ -97,8 +97,8 @@ class FastStepTest {
     /** Now and then its server is lost, or it has timeouts of its own. */
     ServiceTable.Service service(Random random) {
       return service(
-          random.nextInt(4) == 0 ? Lost.values()[random.nextInt(Lost.values().length)] : Lost.NO,
-          LostServer.values()[random.nextInt(LostServer.values().length)],
+          random.nextInt(4) == 0 ? oneOf(Lost.values(), random) : Lost.NO,
+          oneOf(LostServer.values(), random),
           random.nextInt(8) == 0 ? new Timeouts(5, 2, 0) : Timeouts.PLANE);
     }
 
@@ -125,6 +125,10 @@ class FastStepTest {
       new Kind("192.0.2.13", "10.2.0.17", ForwardingMethod.FULLNAT);
 
   private static final List<Kind> ALL = Stream.concat(KINDS.stream(), Stream.of(FULL_NAT)).toList();
+
+  private static <T> T oneOf(T[] values, Random random) {
+    return values[random.nextInt(values.length)];
+  }
 
   private static byte[] segment(String from, int port, String to, int toPort, int flags) {
     return from.contains(":")
