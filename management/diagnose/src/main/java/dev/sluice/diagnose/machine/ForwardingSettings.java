@@ -57,8 +57,9 @@ record ForwardingSettings(String global, Map<String, String> closed, boolean eve
    * A reply may reach the plane on a virtual MAC's interface, or on a member of a bond or bridge.
    */
   private static boolean sharesPackets(Link lower, Link upper) {
+    boolean ownTraffic = "vlan".equals(upper.kind()) || "veth".equals(upper.kind());
     return lower.masterIndex() == upper.index()
-        || (upper.lowerIndex() == lower.index() && !"vlan".equals(upper.kind()));
+        || (upper.lowerIndex() == lower.index() && !ownTraffic);
   }
 
   private static String setting(boolean ipv6, Link link, String name) {

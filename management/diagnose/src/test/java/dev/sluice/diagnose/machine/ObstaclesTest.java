@@ -156,6 +156,7 @@ class ObstaclesTest {
     assertStaysFit();
 
     kernel.off.clear();
+    kernel.links.add(Link.of(5).name("peer").kind("veth").lowerIndex(3).build());
     kernel.off.add("net.ipv4.conf.eth1.forwarding");
     pass(1);
     assertThat(obstacle()).isEqualTo("net.ipv4.conf.eth1.forwarding is 0");
