@@ -3,7 +3,6 @@ package dev.sluice.daemon;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.request.DaemonApi;
 import dev.sluice.check.CheckEngine;
-import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.global.GlobalDefs;
@@ -181,7 +180,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   private void first(@Nullable LoadResult loaded) throws StartException {
     Path file = options.configFile();
     if (file == null || loaded == null) {
-      begin(EmptyConfiguration.get(), configuration::applyNothing);
+      begin(configuration.get(), configuration::applyNothing);
       awaitFirstPlane();
       if (options.demandsPlane()) {
         needPlane();
