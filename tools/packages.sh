@@ -37,6 +37,7 @@ test       keepalived            keepalived            keepalived
 test       kmod                  kmod                  modprobe
 test       libnginx-mod-stream   nginx-mod-stream      /usr/lib*/nginx/modules/ngx_stream_module.so
 test       libusrsctp-examples   -                     /usr/lib/usrsctp
+test       logrotate             logrotate             logrotate
 test       mariadb-server        mariadb-server        mariadbd
 test       memcached             memcached             memcached
 test       nginx-light           nginx                 nginx

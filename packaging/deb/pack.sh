@@ -33,6 +33,7 @@ chmod 755 "$tree/usr/bin/sluice"
 cp "$packaging/systemd/sluice.service" "$tree/usr/lib/systemd/system/"
 cp "$packaging/sluice.conf" "$tree/etc/sluice/"
 install -D -m 644 -t "$tree/usr/share/dbus-1/system.d" "$packaging/dbus/sluice.conf"
+install -D -m 644 -t "$tree/etc/fail2ban/action.d" "$packaging/fail2ban/sluice.conf"
 cp "$runtime/legal/copyright" "$tree/usr/share/doc/sluice/copyright"
 # Manual pages, completion, keywords for editors.
 "${emulator[@]}" "$runtime/bin/java" --enable-native-access=dev.sluice.linux \
@@ -42,7 +43,7 @@ cp "$packaging/monitoring/"* "$tree/usr/share/sluice/"
 find "$tree/usr/share/man" -type f -exec gzip -9n {} +
 cp "$packaging/deb/"{postinst,prerm,postrm} "$tree/DEBIAN/"
 printf 'interest-noawait sluice-restart\n' >"$tree/DEBIAN/triggers"
-printf '/etc/sluice/sluice.conf\n' >"$tree/DEBIAN/conffiles"
+printf '%s\n' /etc/sluice/sluice.conf /etc/fail2ban/action.d/sluice.conf >"$tree/DEBIAN/conffiles"
 sed -e "s/@VERSION@/1:$version/" -e "s/@ARCHITECTURE@/$architecture/" -e "s/@GLIBC@/$glibc/" \
   -e "s/@SIZE@/$(du -sk --apparent-size "$tree" | cut -f1)/" "$packaging/deb/control" >"$tree/DEBIAN/control"
 pack sluice "$architecture"

@@ -77,6 +77,9 @@ fi
 %files
 %dir /etc/sluice
 %config(noreplace) /etc/sluice/sluice.conf
+%dir /etc/fail2ban
+%dir /etc/fail2ban/action.d
+%config(noreplace) /etc/fail2ban/action.d/sluice.conf
 /usr/bin/sluice
 /usr/lib/sluice
 /usr/lib/systemd/system/sluice.service

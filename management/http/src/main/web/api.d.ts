@@ -42,6 +42,10 @@ export type Bfd = {
   counters: Record<string, number>;
 };
 
+export type BlockList = {
+  blocks: Array<ClientBlock>;
+};
+
 export type Check = {
   type: string;
   up: boolean;
@@ -71,6 +75,14 @@ export type CheckDetail = {
   in_arow: number;
   downtime_seconds: number;
   changes: Array<CheckChange>;
+};
+
+export type ClientBlock = {
+  network: string;
+  service: string | null;
+  since: string;
+  until: string | null;
+  by: string;
 };
 
 export type ConnectionTable = {
@@ -382,6 +394,7 @@ export type Real = {
   drain: ServerDrain | null;
   paused: string | null;
   redispatched: number | null;
+  weight_source: string | null;
 };
 
 export type ReloadAnswer = {
@@ -447,7 +460,7 @@ export type Service = {
 };
 
 export type ServiceChange = {
-  operation: "set" | "drain" | "maintenance" | "undrain" | "add" | "remove" | "reset";
+  operation: "set" | "drain" | "maintenance" | "undrain" | "add" | "remove" | "reset" | "block" | "unblock";
   service?: string | null;
   real?: string | null;
   weight?: number | null;
@@ -456,6 +469,8 @@ export type ServiceChange = {
   block?: string | null;
   name?: string | null;
   keep?: number | null;
+  network?: string | null;
+  force?: boolean | null;
 };
 
 export type ServiceChanges = {
@@ -574,6 +589,7 @@ export type StatusReport = {
   flapping: Array<string>;
   problems: Array<Problem>;
   revision: number;
+  block_count: number;
 };
 
 export type Subject = {

@@ -297,6 +297,18 @@ struct {
 	__type(value, __u32);
 } access SEC(".maps");
 
+/* The same for blocked networks; Java. A trie of their own, so that they never take the room of an allow list. */
+struct {
+	__uint(type, BPF_MAP_TYPE_LPM_TRIE);
+	__uint(max_entries, 65536);
+	__uint(map_flags, BPF_F_NO_PREALLOC);
+	__type(key, struct access_key);
+	__type(value, __u32);
+} blocks SEC(".maps");
+
+/* hash of a service and a client -> its token bucket; programs. */
+ARRAY_MAP(client_buckets, struct bucket_set, BUCKET_SETS, BPF_F_MMAPABLE);
+
 /* verdict, or VERDICT_COUNT + event -> packets; programs. */
 PERCPU_MAP(counters, __u64, VERDICT_COUNT + EVENT_COUNT);
 

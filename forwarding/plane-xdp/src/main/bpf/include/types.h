@@ -154,6 +154,7 @@ struct ring {
 #define SERVICE_REDISPATCH 8192 /* a handshake that fails goes to another server: stages/redispatch.h */
 #define SERVICE_MAY_RECOVER 65536 /* with it: a server is down or paused, and is checked when the others fail */
 #define SERVICE_PROBES_IDLE 131072 /* for Java: IdleClients.java */
+#define SERVICE_LOGGED 262144 /* stages/connection_log.h */
 
 /*
  * First line: what a new connection needs. Second line: for Java. Third line: who it is, and what
@@ -184,7 +185,8 @@ struct service {
 	__u8 spare3;
 	__u32 mark; /* a service by firewall mark; 0: by address */
 	__u32 half_open; /* programs, with SERVICE_PROXIED: SYNs less completed handshakes; begins again at 0 */
-	__u32 own_time[4]; /* jiffies: established, after a FIN, UDP; SERVICE_OWN_TIMES */
+	__u32 own_time[3]; /* jiffies: established, after a FIN, UDP; SERVICE_OWN_TIMES */
+	__u32 client_limit; /* new connections of one client in a second; 0: no limit */
 	__u32 guard;	   /* the most new connections in a second; 0: no limit */
 	__u32 guard_begin; /* jiffies, programs: the second that is counted */
 	__u32 guard_count; /* programs: new connections in it */
@@ -754,6 +756,15 @@ struct access_key {
 /* Before a service's number: the clients that have a PROXY header of their own. */
 #define TRUSTED_LISTS 0x10000
 
+/* In `blocks`, in place of a service's number: the blocks of all services. IPv6 has the next number. */
+#define BLOCKS_OF_ALL MAX_SERVICES
+
+/* The token buckets of four clients: stages/admission.h */
+#define BUCKET_SETS 8192
+struct bucket_set {
+	__u64 way[WAYS];
+};
+
 /* Features in use (config.features); each costs packets time only while its bit is set. */
 #define FEATURE_RULES 1
 #define FEATURE_FTP 2
@@ -764,8 +775,10 @@ struct access_key {
 #define FEATURE_IPSEC 64 /* the kernel has IPsec policies */
 #define FEATURE_TRACKED 128 /* answers to the servers' own calls come to virtual addresses */
 #define FEATURE_PUBLISHED 256 /* the firewall may send packets for a server here on to another */
+#define FEATURE_LOG 4096 /* there are services with SERVICE_LOGGED */
 #define FEATURE_FULL 512 /* there are servers with REAL_FULL */
 #define FEATURE_REDISPATCH 1024 /* there are services with SERVICE_REDISPATCH */
+#define FEATURE_BLOCKS 2048 /* there are blocked clients */
 
 /* These have to be checked before a packet's exact service, so there is no fast path. */
 #define NO_FAST_PATH (FEATURE_RULES | FEATURE_TRACE)
@@ -825,6 +838,7 @@ struct config {
 	__u32 evicted_at; /* programs: when a live entry of the main table was last evicted */
 };
 
+#include "log_types.h"
 #include "record_types.h"
 
 #endif

@@ -40,7 +40,9 @@ enum verdict {
 	VERDICT_PROXIED = 33,
 	VERDICT_WITHHELD = 34,
 	VERDICT_AWAITED = 35,
-	VERDICT_COUNT = 36,
+	VERDICT_BLOCKED = 36,
+	VERDICT_LIMITED = 37,
+	VERDICT_COUNT = 38,
 };
 
 enum event {
@@ -54,7 +56,7 @@ enum event {
 
 #define VERDICTS_PASS 0xa00007ffULL
 #define VERDICT_PASSES(v) ((VERDICTS_PASS >> (v)) & 1)
-#define VERDICTS_DROP 0xd5fff8000ULL
+#define VERDICTS_DROP 0x3d5fff8000ULL
 #define VERDICT_DROPS(v) ((VERDICTS_DROP >> (v)) & 1)
 
 #endif

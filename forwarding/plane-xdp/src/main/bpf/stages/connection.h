@@ -14,6 +14,7 @@
 
 #include "../include/cursor.h"
 #include "../include/maps.h"
+#include "connection_log.h"
 #include "open.h"
 #include "redispatch.h"
 #include "unknown.h"
@@ -251,6 +252,8 @@ static __always_inline int connect_flow(HOOK_CTX *ctx, struct opening *o, __u32 
 		o->unseen = 0;
 	}
 	if (real == FLOW_THERE) {
+		if (logs_connections())
+			note_former_entry(o);
 		if (config.features & FEATURE_REDISPATCH)
 			real = redispatch_syn(ctx, o);
 		if (real == FLOW_THERE)
@@ -304,6 +307,8 @@ static __always_inline __u32 find_connection(struct packet *p)
 	describe_opening(o, p);
 	OPAQUE(message); /* else clang subtracts pointers in 32 bits */
 	real = connect_flow(p->ctx, o, message + sizeof(struct udphdr));
+	if (logs_connections())
+		real = log_connection(p->ctx, real);
 	if (real == -VERDICT_NO_CONNECTION && is_migrating())
 		return VERDICT_CONTENDED;
 	return real < 0 ? refusal(real) : take_real(p, real);

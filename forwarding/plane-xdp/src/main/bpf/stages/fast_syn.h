@@ -33,7 +33,7 @@ static __always_inline __u32 hash_syn(struct service *service, struct flow *f, _
 	struct pick *p;
 	int number;
 
-	if (!is_repeating(service) || !is_flood(f->now) || may_be_present(f->hash) ||
+	if (!is_repeating(service) || !is_flood(f->now) || may_be_present(f->hash) || is_blocked(f) ||
 	    (service->flags & SERVICE_LISTED && !is_welcome(service, f)))
 		return 0;
 	p = pick_space();
@@ -62,7 +62,7 @@ static __always_inline __u32 open_fast(struct packet *p, __u32 number, __u64 end
 	int real;
 
 	if (!service || !o || service->flags & (SERVICE_BY_ROUTE | SERVICE_REMOVED | SERVICE_PROXIED) ||
-	    config.features & NO_FAST_PATH || service->guard || READ(config.drop_rate))
+	    config.features & NO_FAST_PATH || service->guard || service->client_limit || READ(config.drop_rate))
 		return 0;
 	if (service->flags & SERVICE_REDISPATCH && p->ip_bytes > p->headers)
 		return 0;
@@ -71,6 +71,8 @@ static __always_inline __u32 open_fast(struct packet *p, __u32 number, __u64 end
 	hashed = hash_syn(service, &o->flow, o->destination);
 	if (hashed)
 		return hashed;
+	if (unlikely(service->flags & SERVICE_LOGGED))
+		return 0;
 	fetch_embryo(o->flow.hash);
 	fetch_filter(o->flow.hash, READ(config.filter));
 	if (service->flags & SERVICE_REDISPATCH && config.nat)

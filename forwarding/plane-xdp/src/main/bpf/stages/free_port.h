@@ -130,6 +130,7 @@ struct outgoing {
 	__u32 prepared; /* by prepare_source(), for this packet */
 	__u32 refusal; /* the verdict when it gets no port */
 	__u32 change; /* of the sum over its TCP header, by client_guard.h */
+	struct log_draft log;
 };
 
 /* 0 -> a processor has one packet at a time. */

@@ -15,6 +15,7 @@
 #define SLUICE_FULL_NAT_H
 
 #include "client_guard.h"
+#include "connection_log.h"
 #include "full_fragment.h"
 #include "local_port.h"
 #include "nat_reply.h"
@@ -290,6 +291,8 @@ static __always_inline struct address *find_source(HOOK_CTX *ctx, struct outgoin
 	g->server_port = port_of_server(ctx, g->l4);
 	read_numbers(ctx, g);
 	at = find_port(g) ? AT(local_ports, g->place) : 0;
+	if (at && logs_connections())
+		log_port(g);
 	if (at && g->event == EV_SYN)
 		note_client_syn(at, g->first + at->sequence);
 	else if (at && has_server_fin(at))

@@ -72,6 +72,7 @@ static __always_inline int give_port(struct outgoing *o, struct holder *h)
 	assign_port(at, &o->flow);
 	write_given(h->given, o->port, o->local, h->owner);
 	publish_port(at, o->flow.key);
+	o->log.due = 1;
 	return 1;
 }
 

@@ -5,8 +5,8 @@
  * in:       client, destination and event (struct opening)
  * out:      a real's number; an entry
  * maps:     conns, embryos, locks, loads, reals (read), services, pool, traffic
- * verdicts: no_connection, tracked, denied, proxied, defended, guarded, no_call, no_server, collision, contended,
- *           broken
+ * verdicts: no_connection, tracked, blocked, denied, proxied, defended, limited, guarded, no_call, no_server,
+ *           collision, contended, broken
  *
  * TCP begins in the embryonic table; the first ACK moves it to the main one, so a flood of SYNs
  * never evicts an established connection. UDP begins in the main table. SCTP is as TCP, with INIT for
@@ -15,6 +15,7 @@
 #ifndef SLUICE_OPEN_H
 #define SLUICE_OPEN_H
 
+#include "admission.h"
 #include "collision.h"
 #include "flood.h"
 #include "given_port.h"
@@ -197,7 +198,7 @@ static __always_inline int needs_proof(struct opening *o, struct service *servic
 /* Is the client allowed to open it? 0, or -verdict. */
 static __always_inline int entrance(struct opening *o, struct service *service)
 {
-	__u32 rate = READ(config.drop_rate);
+	__u32 rate;
 
 	if (o->event == EV_RELATED)
 		return -VERDICT_NO_CONNECTION;
@@ -208,6 +209,8 @@ static __always_inline int entrance(struct opening *o, struct service *service)
 	/* Active FTP's data, which a server sends. */
 	if ((__u16)(o->flow.key >> 32) == FTP_DATA)
 		return -VERDICT_NO_CONNECTION;
+	if (is_blocked(&o->flow))
+		return -VERDICT_BLOCKED;
 	/* One question for services that have neither. */
 	if (service->flags & (SERVICE_LISTED | SERVICE_PROXIED)) {
 		if (service->flags & SERVICE_LISTED && !is_welcome(service, &o->flow))
@@ -217,8 +220,11 @@ static __always_inline int entrance(struct opening *o, struct service *service)
 			return -VERDICT_PROXIED;
 		}
 	}
+	rate = READ(config.drop_rate);
 	if (rate && is_defended(rate))
 		return -VERDICT_DEFENDED;
+	if (service->client_limit && !take_client_token(&o->flow, service->client_limit))
+		return -VERDICT_LIMITED;
 	if (service->guard && !is_within_guard(service, o->flow.service, o->flow.now))
 		return -VERDICT_GUARDED;
 	if (service->flags & SERVICE_SIP && !o->call && !ASKS)
@@ -285,6 +291,7 @@ __noinline int open_conn(struct opening *o)
 		goto out;
 	}
 counted:
+	o->opened = 1;
 	if (!ASKS && unlikely(count_connection(number) % BUSY == 0))
 		note_openings();
 out:

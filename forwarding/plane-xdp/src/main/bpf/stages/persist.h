@@ -56,6 +56,9 @@ struct opening {
 	__u8 answer;
 	__u8 at_once; /* another server may be tried without waiting for the client */
 	struct server_search search;
+	/* For connection_log.h: */
+	__u32 opened; /* the packet has made an entry, or begins again on an old one */
+	__u32 tried;  /* the server of the handshake that it repeats; 0: none */
 };
 
 _Static_assert(sizeof(((struct opening *)0)->held) * 8 > LOCK_BITS, "many processors have many locks");

@@ -13,6 +13,7 @@
 #ifndef SLUICE_REDISPATCH_ANSWER_H
 #define SLUICE_REDISPATCH_ANSWER_H
 
+#include "connection_log.h"
 #include "nat_service.h"
 #include "redispatch.h"
 
@@ -102,6 +103,8 @@ __noinline int move_back(struct opening *o, struct handshake *k, __u32 number)
 		count_abandoned(o->meta & REAL_MASK, 1, 0);
 		count_abandoned(number, -1, 0);
 	}
+	if (logs_connections())
+		log_move_back(o, number);
 	return 1;
 }
 

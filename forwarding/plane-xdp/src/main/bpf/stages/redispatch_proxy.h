@@ -154,6 +154,8 @@ __noinline int move_proxied(struct mover *m, struct local_port *old)
 	count_connection(to);
 	count_move(old->real);
 	trace_proxied_move(old, to);
+	if (logs_connections())
+		log_proxied_move(g, old);
 	return 1;
 }
 

@@ -95,7 +95,7 @@ export function elsewhere(serving) {
 
 /** Verdicts about packets that go nowhere: docs/reference/metrics.md#verdicts */
 const DROPPED =
-  "no_server removed denied guarded defended unresolved no_route too_big ttl_expired ipsec collision contended no_call unsolicited broken";
+  "no_server removed denied blocked limited guarded defended unresolved no_route too_big ttl_expired ipsec collision contended no_call unsolicited broken";
 
 /** @param {string} verdict */
 export const isDropped = (verdict) => DROPPED.split(" ").includes(verdict);

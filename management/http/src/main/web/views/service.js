@@ -25,6 +25,15 @@ import { place } from "../where.js";
 /** More servers have their strips on pages of their own. */
 const MOST_STRIPS = 40;
 
+/**
+ * An agent says nothing about its server's health.
+ *
+ * @param {Real} real
+ */
+function hasHealthCheck(real) {
+  return real.checks.some((check) => check.type !== "AGENT_CHECK");
+}
+
 export function Service() {
   const { name } = place.value;
   const { answer, error } = useAnswer(servicePath(name).replace("/services/", "/why/service/"));
@@ -44,7 +53,7 @@ export function Service() {
     service.by_hand ? "created by ipvsadm" : "",
     elsewhere(service.serving),
   ];
-  const checked = firstServers(service.reals.filter((real) => real.checks.length > 0), MOST_STRIPS);
+  const checked = firstServers(service.reals.filter(hasHealthCheck), MOST_STRIPS);
   const period = periodOfChecks(checked);
   return html`<article class="object">
     <div class="bar">
@@ -131,8 +140,8 @@ export function Server() {
         </div>
         <${Signs} signs=${one.signs} />
         ${real.check?.remedy && html`<p>${real.check.evidence}</p><p class="quiet">Fix: ${real.check.remedy}</p>`}
-        ${real.checks.length > 0 && html`<${Day} ...${day(real, name)} period=${periodOfChecks([real])} />`}
-        ${real.checks.length === 0 && html`<p class="quiet">This server has no health check, so its state is unknown.</p>`}
+        ${hasHealthCheck(real) && html`<${Day} ...${day(real, name)} period=${periodOfChecks([real])} />`}
+        ${!hasHealthCheck(real) && html`<p class="quiet">This server has no health check, so its state is unknown.</p>`}
         ${real.checks.map((check) => html`<${CheckFacts} check=${check} />`)}
       </section>`;
     })}

@@ -143,6 +143,8 @@ class MainTest {
               set                real NAME weight N  change a weight
               add                KIND NAME           add a server or a service
               remove             KIND NAME           remove a server or a service
+              block              NETWORK             drop the new connections of clients
+              unblock            NETWORK             end a block
               reset              KIND [NAME]         return to the configuration file's settings
 
             On a real server:

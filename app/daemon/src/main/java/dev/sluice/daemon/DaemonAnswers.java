@@ -141,6 +141,7 @@ final class DaemonAnswers implements DaemonApi {
       case Request.Change(var changes) -> asked(network, e -> Answer.of(e.ipvsChange(changes)));
       case Request.ChangeServices(ServiceChanges changes) ->
           asked(network, e -> Answer.of(e.change(changes)));
+      case Request.Blocks _ -> asked(network, e -> Answer.of(e.blocks()));
       case Request.Switchover(SwitchoverOrder order) ->
           asked(network, e -> e.move(new Order.Switchover(order, false)));
       case Request.Director(DirectorOrder order) ->
@@ -150,6 +151,8 @@ final class DaemonAnswers implements DaemonApi {
       case Request.Wait(ServerWait wait) -> asked(network, e -> e.await(wait));
       case Request.Trace(TraceQuestion question) ->
           asked(network, e -> new PacketAnswers(e).trace(question));
+      case Request.FollowLog question ->
+          asked(network, e -> e.parts.connectionLog.answer(question));
       case Request.Which(WhichQuestion question) ->
           asked(network, e -> new PacketAnswers(e).which(question));
       case Request.Events(EventQuestion question) ->

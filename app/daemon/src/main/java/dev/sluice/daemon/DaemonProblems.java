@@ -24,6 +24,7 @@ record DaemonProblems(Subsystems parts, RuntimeDir runtime, EditedFiles edited) 
             parts.events.problems(),
             parts.events.flapping(instances),
             parts.healthFile.problems(),
+            parts.connectionLog.problems(),
             parts.discovery.problems(),
             parts.overrides.problems(),
             parts.revisions.problems(),

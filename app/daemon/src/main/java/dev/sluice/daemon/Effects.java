@@ -65,6 +65,9 @@ final class Effects {
     return switch (effect) {
       case Effect.ApplyTable e -> {
         Input applied = to.plane.apply(e.table());
+        if (!to.choice.isIpvs()) {
+          to.connectionLog.onTable();
+        }
         lookForObstacles();
         yield applied;
       }

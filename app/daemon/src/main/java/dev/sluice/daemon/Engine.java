@@ -148,6 +148,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
             parts.orders::tick,
             parts.healthFile::tick,
             parts.events::tick,
+            parts.connectionLog::tick,
             reloader::tick,
             new ReferredFileWatch(configuration::get, parts.director::post, StateFile.thread())
                 ::tick,
@@ -360,6 +361,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     answers.stop();
     departure.leave();
     parts.http.close();
+    parts.connectionLog.close();
     parts.plane.giveUp(REMOVE_MILLIS);
     parts.plane.await(REMOVE_MILLIS);
     try {

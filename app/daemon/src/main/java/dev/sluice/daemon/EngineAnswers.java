@@ -14,6 +14,7 @@ import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.override.BlockList;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.problem.Problem;
@@ -166,6 +167,11 @@ final class EngineAnswers implements CommandTexts.Subject {
     parts.plane.await(CoreThread.CHANGE_MILLIS);
     return parts.growth.command(
         () -> parts.changes.carryOut(changes), ServiceChangesAnswer::refused);
+  }
+
+  /** The blocked networks. */
+  BlockList blocks() {
+    return new BlockList(core.ask(CoreThread.ANSWER_MILLIS, view::overrides).blocks().all());
   }
 
   /** Waits for real servers, on the caller's thread. */

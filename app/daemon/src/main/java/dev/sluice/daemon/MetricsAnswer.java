@@ -48,6 +48,7 @@ final class MetricsAnswer {
         status.vrrp().stream().map(VrrpReport::name).toList(),
         out);
     HeapMetrics.write(parts.heap.lastPause(), out);
+    parts.connectionLog.writeMetrics(out);
     if (exporterNames) {
       // One after the other: neither needs memory while the other is written.
       exporterMetrics.write(

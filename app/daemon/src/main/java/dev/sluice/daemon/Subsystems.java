@@ -9,6 +9,7 @@ import dev.sluice.check.CheckResult;
 import dev.sluice.check.ProbeReport;
 import dev.sluice.daemon.announce.AnnounceService;
 import dev.sluice.daemon.bfd.BfdService;
+import dev.sluice.daemon.connectionlog.ConnectionLog;
 import dev.sluice.daemon.discovery.DiscoveryService;
 import dev.sluice.daemon.discovery.PoolHealth;
 import dev.sluice.daemon.floating.FloatingService;
@@ -84,6 +85,7 @@ final class Subsystems {
   final PlaneChoice choice;
   final PlaneAdapter plane;
   final PlaneGrowth growth;
+  final ConnectionLog connectionLog;
   final HandoverOrders orders;
   final VrrpService vrrp;
   final BfdService bfd;
@@ -125,6 +127,7 @@ final class Subsystems {
     boolean forwards = options.plane() != RunOptions.PlaneKind.NONE;
     plane = new PlaneAdapter(choice, forwards, director, core::soon, this::prepare, this::append);
     growth = new PlaneGrowth(core, plane::get);
+    connectionLog = new ConnectionLog(plane::get, plane::table, System::nanoTime);
     orders = new HandoverOrders(director, runtime, this::append);
     vrrp =
         new VrrpService(

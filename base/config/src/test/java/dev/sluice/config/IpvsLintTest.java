@@ -41,7 +41,9 @@ class IpvsLintTest {
     "lost_server reset, lost_server, ipvs-ignored",
     "timeout_udp 5, timeouts of its own, ipvs-ignored",
     "max_new_connections 9, max_new_connections, ipvs-ignored",
+    "max_new_connections_per_client 9, max_new_connections_per_client, ipvs-ignored",
     "redispatch, redispatch, ipvs-ignored",
+    "connection_log /var/log/web.log, connection_log, ipvs-ignored",
     "passive_check 5, passive_check, ipvs-ignored"
   })
   void aLineOfAService(String line, String words, String code) {

@@ -36,6 +36,7 @@ record DirectorProblems(Parts parts) {
             parts.site().problems(),
             parts.sites().problems(),
             parts.shared().problems(),
+            parts.blocks().problems(),
             parts.standing().problems(),
             parts.drift().problems(),
             parts.drift().files().problems(),

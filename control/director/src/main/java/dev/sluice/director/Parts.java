@@ -9,6 +9,7 @@ import dev.sluice.director.catalog.RefusedDatagrams;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.catalog.ServiceFlow;
 import dev.sluice.director.catalog.ServiceSources;
+import dev.sluice.director.change.BlockRules;
 import dev.sluice.director.change.RuntimeChanges;
 import dev.sluice.director.cluster.Contest;
 import dev.sluice.director.cluster.KubernetesRole;
@@ -60,6 +61,7 @@ record Parts(
     Peers peers,
     Revisions revisions,
     SharedOverrides shared,
+    BlockRules blocks,
     RuntimeChanges changes,
     Contest contest,
     MaglevTables tables,
@@ -97,6 +99,7 @@ record Parts(
     var revisions = new Revisions(peers, out);
     long origin = seed == ChangeVersion.UNKNOWN ? 1 : seed;
     var shared = new SharedOverrides(sources, catalog, plane, peers, origin, out);
+    var blocks = new BlockRules(running, addresses, loader, sources, peers, shared);
     var contest = new Contest(peers);
     var tables = new MaglevTables(catalog, services, addresses, plane, peers, out);
     var sharing = new SharingRules(addresses, services, loader, peers, contest, tables, out);
@@ -146,7 +149,8 @@ record Parts(
         peers,
         revisions,
         shared,
-        new RuntimeChanges(options, sources, catalog, services, shared, out),
+        blocks,
+        new RuntimeChanges(options, sources, catalog, services, shared, blocks, out),
         contest,
         tables,
         sharing,

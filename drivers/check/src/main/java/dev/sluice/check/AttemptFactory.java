@@ -4,6 +4,7 @@ import dev.sluice.check.conversation.DnsExchange;
 import dev.sluice.check.conversation.EchoExchange;
 import dev.sluice.check.conversation.Exchange;
 import dev.sluice.check.conversation.UdpExchange;
+import dev.sluice.check.protocol.AgentConversation;
 import dev.sluice.check.protocol.SmtpConversation;
 import dev.sluice.check.tls.TlsSession;
 import dev.sluice.config.model.check.Checker;
@@ -36,6 +37,13 @@ final class AttemptFactory {
       }
       case Checker.Http http -> new WebAttempt(loop, tools, http, http.urls().get(url), session);
       case Checker.Greeting greeting -> GreetingAttempts.attempt(loop, tools, greeting, session);
+      case Checker.Agent agent ->
+          new ConnectionAttempt(
+              loop,
+              tools.scratch(),
+              agent.connection(),
+              new AgentConversation(agent.send()),
+              4 * agent.connection().timeout().toNanos());
       case Checker.Misc misc -> script(loop, definition, misc);
       case Checker.Smtp smtp -> {
         Checker.Connection host = smtp.hosts().get(url);

@@ -1,7 +1,9 @@
 package dev.sluice.check;
 
 import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.check.WeightReport;
 import java.util.List;
+import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -75,7 +77,8 @@ public final class CheckCycle {
       long runs,
       long failed,
       CheckHistory history,
-      long refusalLasts) {}
+      long refusalLasts,
+      WeightReport report) {}
 
   private final Checker checker;
   private final Driver driver;
@@ -131,7 +134,17 @@ public final class CheckCycle {
     if (before == null) {
       state = CheckerState.initial(checker);
       standing =
-          new Standing(state, null, now, now, CheckResult.NEVER, 0, 0, CheckHistory.EMPTY, 0);
+          new Standing(
+              state,
+              null,
+              now,
+              now,
+              CheckResult.NEVER,
+              0,
+              0,
+              CheckHistory.EMPTY,
+              0,
+              WeightReport.NONE);
     } else {
       Standing old = before.standing;
       state = before.state.restarted(checker);
@@ -145,7 +158,10 @@ public final class CheckCycle {
               0,
               0,
               old.history,
-              old.refusalLasts);
+              old.refusalLasts,
+              Objects.equals(checker.reporter(), before.checker.reporter())
+                  ? old.report
+                  : WeightReport.NONE);
       reportFrom = now;
       urgent = before.urgent;
       doubt(before.doubted && isDown());
@@ -313,6 +329,9 @@ public final class CheckCycle {
   /** The try has a result. */
   public void onEnded(CheckOutcome outcome) {
     CheckOutcome judged = checker.toleratesClosedPort() ? outcome.toleratingClosedPort() : outcome;
+    if (checker.isAgent()) {
+      judged = judged.ignoringFailure();
+    }
     if (advisory != null) {
       judged = advisory.apply(judged); // also for a probe, whose failure pauses the server
     }
@@ -376,6 +395,8 @@ public final class CheckCycle {
     if (changed) {
       history = history.with(new CheckHistory.Change(now, state.up(), outcome.evidence()));
     }
+    WeightReport report = report(outcome.report(), old.report);
+    boolean answered = passed && !(checker.isAgent() && outcome.report().isEmpty());
     standing =
         new Standing(
             state,
@@ -384,11 +405,21 @@ public final class CheckCycle {
             changed ? now : old.decidedNanos,
             verified,
             old.runs + 1,
-            passed ? old.failed : old.failed + 1,
+            answered ? old.failed : old.failed + 1,
             history,
-            refusalLasts(outcome, old.refusalLasts));
+            refusalLasts(outcome, old.refusalLasts),
+            report);
     boolean awaited = old.runs == 0 || old.verifiedNanos < reportFrom;
-    reportAll(changed, passed && !changed && !awaited && old.state.samePhase(state));
+    boolean same = old.state.samePhase(state) && report.equals(old.report);
+    reportAll(changed, passed && !changed && !awaited && same);
+  }
+
+  /** An agent changes only what it names, as in HAProxy. A header replaces the one before it. */
+  private WeightReport report(WeightReport said, WeightReport earlier) {
+    if (said.isEmpty()) {
+      return earlier;
+    }
+    return checker.isAgent() ? said.after(earlier) : said;
   }
 
   /** A lost packet must not end the connections of a server that refuses, so it has its retries. */
@@ -456,8 +487,9 @@ public final class CheckCycle {
     return state.decided() && !state.up();
   }
 
+  /** Nobody waits for an agent, which may be silent. */
   private void doubt(boolean now) {
-    if (doubted != now) {
+    if (doubted != now && !checker.isAgent()) {
       doubted = now;
       doubts.add(now ? 1 : -1);
     }
@@ -510,6 +542,7 @@ public final class CheckCycle {
         at.outcome,
         at.atNanos,
         at.verifiedNanos,
-        s.decided() && !s.up() && at.refusalLasts > 0);
+        s.decided() && !s.up() && at.refusalLasts > 0,
+        at.report);
   }
 }

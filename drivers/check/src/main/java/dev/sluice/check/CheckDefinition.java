@@ -36,6 +36,7 @@ public record CheckDefinition(Checker checker, @Nullable OfScript script) {
           case Checker.Udp udp -> udp.connection();
           case Checker.Ping ping -> ping.connection();
           case Checker.Greeting greeting -> greeting.connection();
+          case Checker.Agent agent -> agent.connection();
           case Checker.Misc _, Checker.FileValue _ -> null;
         };
     return to == null ? null : new InetSocketAddress(to.address(), to.port());

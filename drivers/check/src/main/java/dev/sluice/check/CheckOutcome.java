@@ -1,6 +1,7 @@
 package dev.sluice.check;
 
 import dev.sluice.config.PlainText;
+import dev.sluice.config.model.check.WeightReport;
 import dev.sluice.linux.Errno;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param firstByteNanos until the first byte of the answer; -1: none came
  * @param totalNanos until the verdict
  * @param failure how it failed, as far as rules depend on that
+ * @param report what the server has said of its weight in this try
  */
 public record CheckOutcome(
     boolean passed,
@@ -23,7 +25,8 @@ public record CheckOutcome(
     long connectNanos,
     long firstByteNanos,
     long totalNanos,
-    Failure failure) {
+    Failure failure,
+    WeightReport report) {
 
   /** How the evidence begins if connecting timed out; {@code sluice why} looks for it. */
   public static final String CONNECT_TIMEOUT = "no connection within ";
@@ -46,6 +49,26 @@ public record CheckOutcome(
 
   public CheckOutcome {
     evidence = PlainText.line(evidence);
+  }
+
+  /** One without a report. */
+  public CheckOutcome(
+      boolean passed,
+      @Nullable Integer dynamicWeight,
+      String evidence,
+      long connectNanos,
+      long firstByteNanos,
+      long totalNanos,
+      Failure failure) {
+    this(
+        passed,
+        dynamicWeight,
+        evidence,
+        connectNanos,
+        firstByteNanos,
+        totalNanos,
+        failure,
+        WeightReport.NONE);
   }
 
   /** One that passed, or failed in a way that no rule tells apart. */
@@ -72,6 +95,17 @@ public record CheckOutcome(
   /** Whether it failed because nothing came over an established connection. */
   boolean silent() {
     return failure == Failure.SILENT;
+  }
+
+  /** A passed try of the same duration, with this report. */
+  CheckOutcome reporting(WeightReport said, String words) {
+    return new CheckOutcome(
+        true, null, words, connectNanos, firstByteNanos, totalNanos, Failure.OTHER, said);
+  }
+
+  /** The same, but a failure passes: an agent says nothing about its server by failing. */
+  CheckOutcome ignoringFailure() {
+    return passed ? this : reporting(WeightReport.NONE, "ignored: " + evidence);
   }
 
   /** The same, but a refused connection passes with weight 0. */

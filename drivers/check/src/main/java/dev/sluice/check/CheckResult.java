@@ -1,6 +1,7 @@
 package dev.sluice.check;
 
 import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.check.WeightReport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param verifiedNanos when the last check began that reached or confirmed the verdict: a pass of
  *     all URLs, or a failure with no retry left; {@link #NEVER}: there was none
  * @param refusing it is down, and the port is closed while the machine answers
+ * @param report what the server has said of its weight in all tries so far
  */
 public record CheckResult(
     CheckId id,
@@ -31,11 +33,12 @@ public record CheckResult(
     @Nullable CheckOutcome outcome,
     long atNanos,
     long verifiedNanos,
-    boolean refusing) {
+    boolean refusing,
+    WeightReport report) {
   /** Earlier than any time. */
   public static final long NEVER = Long.MIN_VALUE;
 
-  /** One that is not refusing. */
+  /** One that is not refusing, and has no report. */
   public CheckResult(
       CheckId id,
       Checker checker,
@@ -60,7 +63,8 @@ public record CheckResult(
         outcome,
         atNanos,
         verifiedNanos,
-        false);
+        false,
+        WeightReport.NONE);
   }
 
   /** The last try in words; empty before the first one. */

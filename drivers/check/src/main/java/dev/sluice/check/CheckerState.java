@@ -185,7 +185,7 @@ public record CheckerState(
       case Checker.Http http -> Math.max(1, http.urls().size());
       case Checker.Smtp smtp -> smtp.hosts().size();
       case Checker.Tcp _, Checker.Misc _, Checker.Dns _, Checker.Udp _, Checker.Ping _ -> 1;
-      case Checker.FileValue _, Checker.Greeting _ -> 1;
+      case Checker.FileValue _, Checker.Greeting _, Checker.Agent _ -> 1;
     };
   }
 

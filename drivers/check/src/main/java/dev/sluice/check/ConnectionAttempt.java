@@ -5,6 +5,7 @@ import dev.sluice.check.conversation.AnswerVerdict;
 import dev.sluice.check.conversation.Conversation;
 import dev.sluice.check.protocol.ProxyHeader;
 import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.check.WeightReport;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.loop.EventLoop;
@@ -397,10 +398,11 @@ final class ConnectionAttempt extends LoopAttempt {
 
   private void end(boolean passed, String evidence, Failure failure) {
     long total = System.nanoTime() - startedNanos();
+    WeightReport report = conversation == null ? WeightReport.NONE : conversation.report();
     close(
         new End.Judged(
             new CheckOutcome(
-                passed, null, evidence, connectNanos, firstByteNanos, total, failure)));
+                passed, null, evidence, connectNanos, firstByteNanos, total, failure, report)));
   }
 
   private void close(End how) {

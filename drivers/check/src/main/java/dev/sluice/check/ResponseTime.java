@@ -32,7 +32,7 @@ final class ResponseTime {
   /** How long a try may take to connect; one that makes no connection, to end. */
   long patienceNanos(Checker checker) {
     return switch (checker) {
-      case Checker.Tcp _, Checker.Http _, Checker.Smtp _, Checker.Greeting _ ->
+      case Checker.Tcp _, Checker.Http _, Checker.Smtp _, Checker.Greeting _, Checker.Agent _ ->
           CONNECT_MARGIN + 2 * connect;
       case Checker.Misc _ -> total < 0 ? UNKNOWN : SCRIPT_MARGIN + 2 * total;
       case Checker.Dns _, Checker.Udp _, Checker.Ping _, Checker.FileValue _ ->

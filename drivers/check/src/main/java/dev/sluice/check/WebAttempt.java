@@ -4,6 +4,7 @@ import dev.sluice.check.conversation.Conversation;
 import dev.sluice.check.conversation.TlsConversation;
 import dev.sluice.check.http.HttpConversation;
 import dev.sluice.check.http.HttpResponse;
+import dev.sluice.check.protocol.AgentAnswer;
 import dev.sluice.check.protocol.Http2UrlConversation;
 import dev.sluice.check.tls.TlsName;
 import dev.sluice.check.tls.TlsOptions;
@@ -11,6 +12,7 @@ import dev.sluice.check.tls.TlsSession;
 import dev.sluice.config.EchoedSecrets;
 import dev.sluice.config.SecretKeywords;
 import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.check.WeightReport;
 import dev.sluice.linux.loop.EventLoop;
 import java.net.URI;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +60,9 @@ final class WebAttempt extends LoopAttempt {
       response = one.response();
       talk = one;
     }
+    if (check.weightHeader() != null) {
+      response.keep(check.weightHeader());
+    }
     Checker.Tls tls = check.tls();
     if (tls != null) {
       var options =
@@ -100,7 +105,23 @@ final class WebAttempt extends LoopAttempt {
       ask(next, left - 1);
       return;
     }
-    finish(withoutSecrets(end));
+    finish(weighed(withoutSecrets(end), response.kept()));
+  }
+
+  /** Adds the report of {@code weight_header}. An error page may come from another program. */
+  private End weighed(End end, @Nullable String value) {
+    String name = check.weightHeader();
+    if (name == null || !(end instanceof End.Judged(CheckOutcome outcome)) || !outcome.passed()) {
+      return end;
+    }
+    WeightReport report = value == null ? WeightReport.NONE : AgentAnswer.ofHeader(value).report();
+    String words =
+        value == null
+            ? "no header " + name
+            : report.isEmpty()
+                ? name + " is ignored: it has no weight or state"
+                : name + ": " + report.text();
+    return new End.Judged(outcome.reporting(report, outcome.evidence() + ", " + words));
   }
 
   /** A failure may quote the answer, in single quotes, and the answer may repeat the request. */

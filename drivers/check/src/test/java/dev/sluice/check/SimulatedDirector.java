@@ -221,7 +221,8 @@ final class SimulatedDirector {
             result.evidence(),
             result.decided() && !result.turning() ? Long.MAX_VALUE : Long.MIN_VALUE,
             Long.MIN_VALUE,
-            false));
+            false,
+            result.report()));
   }
 
   private void step(VirtualServer.Key key, PoolInput input) {

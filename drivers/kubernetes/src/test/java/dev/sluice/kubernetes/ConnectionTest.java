@@ -203,7 +203,8 @@ class ConnectionTest {
             List.of(),
             List.of(),
             Duration.ofSeconds(2),
-            0);
+            0,
+            null);
     return ClusterSource.start(
         new Scope(settings, Set.of(), null, HostNetwork.UNKNOWN, null),
         null,

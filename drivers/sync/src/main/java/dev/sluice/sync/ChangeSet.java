@@ -30,6 +30,11 @@ public record ChangeSet(Map<Item, SharedChange> byItem) {
   /** The most tombstones; enough for a reset of all overrides that a director can have. */
   public static final int MAX_TOMBSTONES = 30_000;
 
+  /** So many ended blocks are kept however old they are. */
+  static final int FEW_ENDED_BLOCKS = 1_000;
+
+  private static final long DAY_MILLIS = 86_400_000;
+
   public ChangeSet {
     // Unlike that of Map.copyOf, its order is the same in each run of the simulator.
     byItem = Collections.unmodifiableMap(new LinkedHashMap<>(byItem));
@@ -49,7 +54,8 @@ public record ChangeSet(Map<Item, SharedChange> byItem) {
   }
 
   private static @Nullable SharedChange decisive(Map<Item, SharedChange> in, Item item) {
-    SharedChange best = in.get(item);
+    // Every block is one of all sites.
+    SharedChange best = in.get(item.aspect() == Aspect.BLOCK ? item.at(Item.ANY) : item);
     if (item.aspect() == Aspect.ADMIN) {
       Item everywhere = item.at(Item.ANY);
       for (Item wider : List.of(everywhere, everywhere.in(Item.ANY))) {
@@ -115,7 +121,7 @@ public record ChangeSet(Map<Item, SharedChange> byItem) {
   private static List<ChangeVersion> overlapping(
       Map<Item, SharedChange> in, Set<String> sites, Item item) {
     Stream<Item> items =
-        item.isOfAnyService()
+        item.isOfAnyService() && item.aspect() != Aspect.BLOCK
             ? in.keySet().stream()
                 .filter(
                     other -> other.aspect() == item.aspect() && other.real().equals(item.real()))
@@ -149,15 +155,42 @@ public record ChangeSet(Map<Item, SharedChange> byItem) {
   /** Drops the changes that a wider one has replaced, and the oldest tombstones. */
   private static ChangeSet compacted(Map<Item, SharedChange> all) {
     all.values().removeIf(change -> !change.equals(decisive(all, change.item())));
-    List<SharedChange> tombstones = all.values().stream().filter(c -> c.value() == null).toList();
-    if (tombstones.size() > MAX_TOMBSTONES) {
-      tombstones.stream()
+    List<SharedChange> tombstones =
+        all.values().stream()
+            .filter(c -> c.value() == null && c.item().aspect() != Aspect.BLOCK)
+            .toList();
+    dropOldest(all, tombstones, tombstones.size() - MAX_TOMBSTONES);
+    dropEndedBlocks(all);
+    return new ChangeSet(all);
+  }
+
+  /**
+   * Scripts make and end blocks all day. So these do not displace other tombstones, and most go
+   * after a day. The newest block stands in for the clock, so that all directors drop the same.
+   */
+  private static void dropEndedBlocks(Map<Item, SharedChange> all) {
+    List<SharedChange> blocks =
+        all.values().stream().filter(c -> c.item().aspect() == Aspect.BLOCK).toList();
+    long now = blocks.stream().mapToLong(c -> c.version().millis()).max().orElse(0);
+    List<SharedChange> ended = blocks.stream().filter(c -> c.endMillis() <= now).toList();
+    long old = ended.stream().filter(c -> c.endMillis() < now - DAY_MILLIS).count();
+    dropOldest(
+        all,
+        ended,
+        Math.max(ended.size() - MAX_TOMBSTONES, Math.min(old, ended.size() - FEW_ENDED_BLOCKS)));
+  }
+
+  private static void dropOldest(
+      Map<Item, SharedChange> all, List<SharedChange> ended, long count) {
+    if (count > 0) {
+      ended.stream()
           .sorted(
-              Comparator.comparing(SharedChange::version).thenComparing(c -> c.item().toString()))
-          .limit(tombstones.size() - MAX_TOMBSTONES)
+              Comparator.comparingLong(SharedChange::endMillis)
+                  .thenComparing(SharedChange::version)
+                  .thenComparing(c -> c.item().toString()))
+          .limit(count)
           .forEach(oldest -> all.remove(oldest.item()));
     }
-    return new ChangeSet(all);
   }
 
   /** The changes of this set that have lost in a later one, against a different value. */

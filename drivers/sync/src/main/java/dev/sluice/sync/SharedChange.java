@@ -37,7 +37,9 @@ public record SharedChange(
     PRESENCE,
     WEIGHT,
     /** Drained, or in maintenance. */
-    ADMIN
+    ADMIN,
+    /** Blocked clients. Released versions skip it, on the wire and in the state directory. */
+    BLOCK
   }
 
   /**
@@ -45,7 +47,7 @@ public record SharedChange(
    *
    * @param site whose directors apply it; empty: those without a site; or {@link #ANY}
    * @param service as {@code 192.0.2.10:80/tcp}; {@link #ANY}: each one that has the server
-   * @param real a server's address and port; empty: the service itself
+   * @param real a server's address and port; empty: the service itself; of a block: the network
    */
   public record Item(String site, String service, String real, Aspect aspect) {
     /** Every site, or every service. */
@@ -96,6 +98,27 @@ public record SharedChange(
     Map<Long, Long> seen = ChangeVersion.after(List.of(version), origin, 0).seen();
     var next = new ChangeVersion(version.millis() + (origin == 0 ? 1 : 0), origin, seen);
     return new SharedChange(item, null, next, author, new Terms(terms.covers, 0, true));
+  }
+
+  /**
+   * The value of a block that does not expire. Any other is its end, in milliseconds since 1970.
+   */
+  public static final String FOREVER = "forever";
+
+  /**
+   * When its override has ended or will, in milliseconds since 1970; the maximum: not by itself.
+   */
+  public long endMillis() {
+    if (value == null) {
+      return version.millis();
+    }
+    try {
+      return item.aspect == Aspect.BLOCK && !value.equals(FOREVER)
+          ? Long.parseLong(value)
+          : Long.MAX_VALUE;
+    } catch (NumberFormatException _) {
+      return Long.MAX_VALUE; // of a later version
+    }
   }
 
   /** Whether this one wins over another. */

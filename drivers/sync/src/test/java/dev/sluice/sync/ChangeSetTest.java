@@ -76,4 +76,25 @@ class ChangeSetTest {
     assertThat(full.decisive(DRAIN.in("old"))).isNull();
     assertThat(full.merged(old.all()).equals(full)).isTrue();
   }
+
+  private static Item block(int number) {
+    return new Item(Item.ANY, Item.ANY, "2001:db8:" + number + "::/48", Aspect.BLOCK);
+  }
+
+  @Test
+  void endedBlocksGoAfterADayButForAFew() {
+    long day = 86_400_000;
+    Map<Item, @Nullable String> ended = new LinkedHashMap<>();
+    IntStream.range(0, 3 * ChangeSet.FEW_ENDED_BLOCKS)
+        .forEach(i -> ended.put(block(i), i % 2 == 0 ? null : "5000"));
+    ChangeSet first = with(with(ChangeSet.EMPTY, DRAIN, null, 1, 1), block(-1), "forever", 1, 1);
+    ChangeSet many = with(first.with(ended, "ann", 1, 2), block(-2), "" + 9 * day, 1, day);
+    assertThat(many.all()).hasSize(ended.size() + 3);
+
+    ChangeSet later = with(many, block(-3), "forever", 1, 2 * day);
+    assertThat(later.all()).hasSize(ChangeSet.FEW_ENDED_BLOCKS + 4);
+    assertThat(later.byItem()).containsKeys(DRAIN, block(-1), block(-2), block(-3));
+    assertThat(later.merged(many.all())).isSameAs(later);
+    assertThat(many.merged(later.all()).equals(later)).isTrue();
+  }
 }

@@ -75,6 +75,19 @@ public interface InspectedPlane {
   }
 
   /**
+   * Takes at most so many of the new connections of services with a {@code connection_log}, oldest
+   * first. From one thread, which need not be the plane's own.
+   */
+  default List<LoggedConnection> takeLoggedConnections(int most) {
+    return List.of();
+  }
+
+  /** How many of those were lost since the last call, because they were not taken in time. */
+  default long takeLogOverflow() {
+    return 0;
+  }
+
+  /**
    * Says which server a client would get now, and why. No entry, counter or turn of a scheduler
    * changes by it.
    */

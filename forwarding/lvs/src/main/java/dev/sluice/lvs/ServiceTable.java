@@ -9,8 +9,10 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import java.math.BigInteger;
 import java.net.InetAddress;
+import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * The desired table of a plane: what should be forwarded where, at this moment. Health has already
  * been applied: a server that is down is absent, or has weight 0 with {@code inhibit_on_failure}.
  */
-public record ServiceTable(List<Service> services, List<MarkRule> rules) {
+public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked blocked) {
 
   public ServiceTable {
     services = List.copyOf(services);
@@ -32,7 +34,12 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
     });
   }
 
-  /** Without firewall marks. */
+  /** Without blocked clients. */
+  public ServiceTable(List<Service> services, List<MarkRule> rules) {
+    this(services, rules, Blocked.NOBODY);
+  }
+
+  /** Without firewall marks, too. */
   public ServiceTable(List<Service> services) {
     this(services, List.of());
   }
@@ -54,7 +61,28 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
 
   /** The table without these services. */
   public ServiceTable without(Set<VirtualServer.Key> left) {
-    return new ServiceTable(services.stream().filter(s -> !left.contains(s.key())).toList(), rules);
+    return with(services.stream().filter(s -> !left.contains(s.key())).toList());
+  }
+
+  /** The table with other services. */
+  public ServiceTable with(List<Service> others) {
+    return new ServiceTable(others, rules, blocked);
+  }
+
+  /**
+   * The networks whose clients may not open connections, whatever a service's {@link Access} says.
+   *
+   * @param everywhere in all services
+   * @param byService each of the IP version of its service
+   */
+  public record Blocked(List<Prefix> everywhere, Map<VirtualServer.Key, List<Prefix>> byService) {
+    /** No client is blocked. */
+    public static final Blocked NOBODY = new Blocked(List.of(), Map.of());
+
+    public Blocked {
+      everywhere = List.copyOf(everywhere);
+      byService = Map.copyOf(byService);
+    }
   }
 
   /**
@@ -222,6 +250,7 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
    * @param engine {@code sip}: clients are distinguished by their calls; null: by their addresses
    * @param timeouts 0: the plane's
    * @param newConnections the most in a second, further ones are dropped; 0: no limit
+   * @param newConnectionsPerClient the same of one IPv4 address or IPv6 /64
    * @param synProxy when a server hears of a client only after it has answered a cookie
    * @param force whether its packets are for it; else they pass as if there were no service
    * @param redispatch a TCP handshake that fails goes to another server, and is reported
@@ -229,6 +258,7 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
    *     segment, with which they learn that
    * @param mayRecover with {@code redispatch}: a server is down or paused, and may be back by the
    *     time that a client which the others refuse repeats its SYN
+   * @param connectionLog the file for its new connections; null: none
    */
   public record Features(
       boolean onePacket,
@@ -237,11 +267,13 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
       LostServer lostServer,
       Access access,
       int newConnections,
+      int newConnectionsPerClient,
       SynProxy synProxy,
       Force force,
       boolean redispatch,
       boolean probesIdle,
-      boolean mayRecover) {
+      boolean mayRecover,
+      @Nullable Path connectionLog) {
     /** Nothing. */
     public static final Features NONE = of(false, null);
 
@@ -260,10 +292,12 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
 
     /** These features for a service in force or not. */
     public Features in(Force now) {
-      return now == force ? this : with(synProxy, now, redispatch, probesIdle, mayRecover);
+      return now == force
+          ? this
+          : with(synProxy, now, redispatch, probesIdle, mayRecover, connectionLog);
     }
 
-    /** Without {@code redispatch}. */
+    /** Without {@code redispatch}, and without a limit per client. */
     public Features(
         boolean onePacket,
         @Nullable String engine,
@@ -280,31 +314,38 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
           lostServer,
           access,
           newConnections,
+          0,
           synProxy,
           force,
           false,
           false,
-          false);
+          false,
+          null);
     }
 
     /** These features with a SYN proxy, or without. */
     public Features withSynProxy(SynProxy wanted) {
-      return with(wanted, force, redispatch, probesIdle, mayRecover);
+      return with(wanted, force, redispatch, probesIdle, mayRecover, connectionLog);
     }
 
     /** These features with {@code redispatch}, or without. */
     public Features withRedispatch(boolean wanted) {
-      return with(synProxy, force, wanted, probesIdle, mayRecover);
+      return with(synProxy, force, wanted, probesIdle, mayRecover, connectionLog);
     }
 
     /** These features with {@link #probesIdle}, or without. */
     public Features withProbesIdle(boolean wanted) {
-      return with(synProxy, force, redispatch, wanted, mayRecover);
+      return with(synProxy, force, redispatch, wanted, mayRecover, connectionLog);
     }
 
     /** These features with {@link #mayRecover}, or without. */
     public Features withMayRecover(boolean wanted) {
-      return with(synProxy, force, redispatch, probesIdle, wanted);
+      return with(synProxy, force, redispatch, probesIdle, wanted, connectionLog);
+    }
+
+    /** These features with a {@link #connectionLog}, or without. */
+    public Features withConnectionLog(@Nullable Path file) {
+      return with(synProxy, force, redispatch, probesIdle, mayRecover, file);
     }
 
     /** The only copy: these fields change while a service runs. */
@@ -313,7 +354,8 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
         Force force,
         boolean redispatch,
         boolean probesIdle,
-        boolean mayRecover) {
+        boolean mayRecover,
+        @Nullable Path connectionLog) {
       return new Features(
           onePacket,
           engine,
@@ -321,11 +363,13 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
           lostServer,
           access,
           newConnections,
+          newConnectionsPerClient,
           synProxy,
           force,
           redispatch,
           probesIdle,
-          mayRecover);
+          mayRecover,
+          connectionLog);
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.sluice.bench;
 
 import dev.sluice.bench.config.ConfigBench;
+import dev.sluice.bench.load.ConnectionLogBench;
 import dev.sluice.bench.load.EnduranceBench;
 import dev.sluice.bench.load.PairBench;
 import dev.sluice.bench.load.SyncLoadBench;
@@ -60,6 +61,7 @@ public final class Main {
     ALL.put("load-persistent", PairBench::persistent);
     ALL.put("endurance", EnduranceBench::run);
     ALL.put("load-sync", SyncLoadBench::run);
+    ALL.put("load-log", ConnectionLogBench::run);
     ALL.put("takeover", TakeoverBench::run);
     ALL.put("sync", SyncBench::run);
     ALL.put("vrrp-outage", OutageBench::run);

@@ -161,7 +161,8 @@ public final class DrainVerb implements Verb {
     for (StatusReport.Service s : report.services()) {
       for (StatusReport.Real r : s.reals()) {
         boolean meant = real == null || r.isCalled(real);
-        left += meant && r.state() == ServerCondition.DRAINING ? r.active() : 0;
+        left +=
+            meant && r.state() == ServerCondition.DRAINING && !r.drainsItself() ? r.active() : 0;
       }
     }
     return left;

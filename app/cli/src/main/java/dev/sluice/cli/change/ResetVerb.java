@@ -14,7 +14,7 @@ public final class ResetVerb implements Verb {
     ServiceChangeCall.options(
         spec,
         "Removes the runtime overrides of a real server, or of a service and its"
-            + " servers; 'reset all' removes all of them.",
+            + " servers; 'reset all' removes all of them, and all blocks.",
         "This undoes drain, maintenance, set, add and remove, so that the"
             + " configuration file applies again.");
     ServiceChangeCall.word(spec, "0", "KIND", "real, service or all");

@@ -71,12 +71,14 @@ public final class ServiceChangeCall {
 
   /** Declares the options alone. */
   public static void options(CommandSpec spec, String... description) {
+    optionsWithService(
+        spec, "change the real server only in this service (address or name)", description);
+  }
+
+  /** The same, with another meaning of {@code --service}. */
+  static void optionsWithService(CommandSpec spec, String service, String... description) {
     spec.usageMessage().description(description).footer("", REFUSED);
-    option(
-        spec,
-        "VIP:PORT",
-        "change the real server only in this service (address or name)",
-        "--service");
+    option(spec, "VIP:PORT", service, "--service");
     spec.addOption(
         OptionSpec.builder("--dry-run")
             .type(boolean.class)
@@ -182,8 +184,12 @@ public final class ServiceChangeCall {
 
   /** Has the daemon make the change, and says what came of it. */
   int send(Verb.Context context, ServiceChange change) {
-    var changes =
-        new ServiceChanges(List.of(change), dryRun(), null, user(context) + verb + "'", local());
+    return send(context, List.of(change));
+  }
+
+  /** The same for changes that are made as a whole. */
+  int send(Verb.Context context, List<ServiceChange> all) {
+    var changes = new ServiceChanges(all, dryRun(), null, user(context) + verb + "'", local());
     ServiceChangesAnswer answer =
         DaemonQuestion.ask(
             context.runtime(), new Request.ChangeServices(changes), ServiceChangesAnswer.class);

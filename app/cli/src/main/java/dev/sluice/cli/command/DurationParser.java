@@ -8,6 +8,7 @@ import java.util.regex.Pattern;
 /** Lengths of time and shares as typed. */
 public final class DurationParser {
   private static final Pattern SPAN = Pattern.compile("(\\d{1,6}(?:\\.\\d{1,9})?)(us|ms|s|m|h)");
+  private static final Pattern LONG_SPAN = Pattern.compile("([1-9]\\d{0,8})([smhd])");
   private static final Pattern SHARE = Pattern.compile("(\\d{1,3}(?:\\.\\d{1,6})?)%");
   private static final BigDecimal HUNDRED = BigDecimal.valueOf(100);
 
@@ -32,6 +33,23 @@ public final class DurationParser {
         .multiply(BigDecimal.valueOf(unit))
         .setScale(0, RoundingMode.HALF_UP)
         .longValueExact();
+  }
+
+  /** Whole seconds, minutes, hours or days, and more than nothing: {@code 90s}, {@code 7d}. */
+  public static long seconds(String where, String text) {
+    Matcher matcher = LONG_SPAN.matcher(text);
+    if (!matcher.matches()) {
+      throw CommandException.usage(
+          where + ": '" + text + "' is not a duration: expected 90s, 10m, 1h or 7d");
+    }
+    long unit =
+        switch (matcher.group(2)) {
+          case "s" -> 1;
+          case "m" -> 60;
+          case "h" -> 3_600;
+          default -> 86_400;
+        };
+    return Long.parseLong(matcher.group(1)) * unit;
   }
 
   /** {@code 5%}, as 0.05. */

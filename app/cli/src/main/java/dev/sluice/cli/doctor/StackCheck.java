@@ -91,6 +91,7 @@ final class StackCheck {
       case Checker.Dns c -> Stream.of(c.connection());
       case Checker.Udp c -> Stream.of(c.connection());
       case Checker.Ping c -> Stream.of(c.connection());
+      case Checker.Agent c -> Stream.of(c.connection());
       case Checker.Smtp c -> c.hosts().stream();
       case Checker.FileValue _, Checker.Misc _ -> Stream.empty();
     };

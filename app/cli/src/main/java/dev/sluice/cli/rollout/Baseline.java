@@ -45,7 +45,7 @@ final class Baseline {
         empty.add(Health.nameOf(service));
       }
       for (Real real : service.reals()) {
-        if (real.checks().stream().anyMatch(check -> check.at() != null)) {
+        if (real.checks().stream().anyMatch(check -> check.at() != null && !check.ofAgent())) {
           names(service, real).forEach(n -> failing.merge(n, fails(real), Boolean::logicalAnd));
         }
       }

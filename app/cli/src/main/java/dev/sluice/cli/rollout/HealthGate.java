@@ -160,6 +160,9 @@ final class HealthGate {
     }
     String lacking = null;
     for (StatusReport.CheckDetail check : real.checks()) {
+      if (check.ofAgent()) {
+        continue;
+      }
       if (check.at() == null || (server.inherits() && !Instant.parse(check.at()).isAfter(begun))) {
         lacking = "no result yet";
       } else if (!check.passed() && before.wasDown(service, real)) {

@@ -1,5 +1,6 @@
 package dev.sluice.cli.status;
 
+import dev.sluice.api.override.BlockList;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.CommandException;
@@ -29,7 +30,11 @@ public final class GetVerb implements Verb {
           "checks",
           "bfd",
           "peers",
-          "vrrp");
+          "vrrp",
+          "blocks");
+
+  /** They may be many, so the status only counts them. */
+  private static final String BLOCKS = "blocks";
 
   /** Those that the services have: the others are there without them. */
   private static final List<String> OF_SERVICES = List.of("services", "reals", "checks");
@@ -75,23 +80,29 @@ public final class GetVerb implements Verb {
         line,
         context,
         output == Output.JSON
-            ? (daemon, out) -> out.println(StatusJson.select(daemon.ask(request), objects))
+            ? (daemon, out) -> {
+              String blocks = objects.contains(BLOCKS) ? daemon.ask(new Request.Blocks()) : "{}";
+              out.println(StatusJson.select(daemon.ask(request), blocks, objects));
+            }
             : (daemon, out) ->
                 print(
                     new StatusText(
                         daemon.ask(request, StatusReport.class),
                         Instant.now(),
                         output == Output.WIDE),
+                    objects.contains(BLOCKS)
+                        ? BlockText.of(daemon.ask(new Request.Blocks(), BlockList.class))
+                        : "",
                     objects,
                     out));
   }
 
-  private static void print(StatusText text, List<String> objects, PrintStream out) {
+  private static void print(StatusText text, String blocks, List<String> objects, PrintStream out) {
     for (String object : objects) {
       if (objects.size() > 1) {
         out.println(object);
       }
-      String lines = text.lines(object);
+      String lines = object.equals(BLOCKS) ? blocks : text.lines(object);
       out.print(lines.isEmpty() ? "  none\n" : lines);
     }
   }

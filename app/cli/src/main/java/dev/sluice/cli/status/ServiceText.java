@@ -347,9 +347,9 @@ public final class ServiceText {
         r.label(),
         "of " + s.label(),
         c.type() + " " + c.target(),
-        c.phase().word(),
+        c.ofAgent() ? "" : c.phase().word(),
         HumanUnits.since(c.since(), now),
-        (c.passed() ? "passed " : "failed ") + c.inARow() + " in a row",
+        c.ofAgent() ? "" : (c.passed() ? "passed " : "failed ") + c.inARow() + " in a row",
         c.failed() == 0 ? "" : "failed " + c.failed() + " of " + c.runs(),
         c.downtimeSeconds() < 0.5 ? "" : "down " + Math.round(c.downtimeSeconds()) + " s in total",
         c.evidence() + (c.at() == null ? "" : " (" + c.durationMs() + " ms)"));

@@ -28,8 +28,10 @@ public final class StatusJson {
   /**
    * One kind: its list. Several: an object of lists. Real servers and checks also name their
    * service.
+   *
+   * @param blocks the answer that has them
    */
-  static String select(String answer, List<String> kinds) {
+  static String select(String answer, String blocks, List<String> kinds) {
     Map<String, Object> status = JSON.fromJsonObject(answer);
     Map<String, Object> selected = new LinkedHashMap<>();
     for (String kind : kinds) {
@@ -42,6 +44,7 @@ public final class StatusJson {
             case "groups" -> list(status, "sync_groups");
             case "trackers" -> trackers(status);
             case "vips" -> vips(status);
+            case "blocks" -> list(JSON.fromJsonObject(blocks), kind);
             default -> list(status, kind);
           });
     }

@@ -85,8 +85,9 @@ public final class StatusText {
     if (!report.sources().isEmpty()) {
       section(out, "Server discovery", sources());
     }
-    if (!report.overrides().isEmpty()) {
-      section(out, "Runtime overrides", services.overrides());
+    if (!report.overrides().isEmpty() || report.blockCount() > 0) {
+      section(
+          out, "Runtime overrides", services.overrides() + BlockText.count(report.blockCount()));
     }
     section(out, "Forwarding", plane());
     if (!report.scripts().isEmpty()) {

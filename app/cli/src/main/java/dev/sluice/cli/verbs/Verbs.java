@@ -1,11 +1,13 @@
 package dev.sluice.cli.verbs;
 
 import dev.sluice.cli.change.AddVerb;
+import dev.sluice.cli.change.BlockVerb;
 import dev.sluice.cli.change.DrainVerb;
 import dev.sluice.cli.change.MaintenanceVerb;
 import dev.sluice.cli.change.RemoveVerb;
 import dev.sluice.cli.change.ResetVerb;
 import dev.sluice.cli.change.SetVerb;
+import dev.sluice.cli.change.UnblockVerb;
 import dev.sluice.cli.change.UndrainVerb;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Verb;
@@ -29,6 +31,7 @@ import dev.sluice.cli.run.StopVerb;
 import dev.sluice.cli.security.SyncKeyVerb;
 import dev.sluice.cli.security.TokenVerb;
 import dev.sluice.cli.simulate.SimulateVerb;
+import dev.sluice.cli.status.ConnectionLogVerb;
 import dev.sluice.cli.status.EventsVerb;
 import dev.sluice.cli.status.GetVerb;
 import dev.sluice.cli.status.MetricsVerb;
@@ -81,6 +84,7 @@ public final class Verbs {
                       "which", "CLIENT VIP:PORT", "show which server a client would get, and why"),
                   new Entry("events", "[--since ID]", "show past events and follow new ones"),
                   new Entry("trace", "[--host ADDRESS]", "packets, verdicts and servers, live"),
+                  new Entry("connection-log", "", "new connections of logged services, live"),
                   new Entry(
                       "simulate", "FILE FILE...", "simulate failures with your configuration"),
                   new Entry("genhash", "-s ADDRESS", "compute a page's digest for a health check"),
@@ -98,6 +102,8 @@ public final class Verbs {
                   new Entry("set", "real NAME weight N", "change a weight"),
                   new Entry("add", "KIND NAME", "add a server or a service"),
                   new Entry("remove", "KIND NAME", "remove a server or a service"),
+                  new Entry("block", "NETWORK", "drop the new connections of clients"),
+                  new Entry("unblock", "NETWORK", "end a block"),
                   new Entry(
                       "reset", "KIND [NAME]", "return to the configuration file's settings"))),
           new Group(
@@ -152,12 +158,15 @@ public final class Verbs {
       case "set" -> new SetVerb();
       case "add" -> new AddVerb();
       case "remove" -> new RemoveVerb();
+      case "block" -> new BlockVerb();
+      case "unblock" -> new UnblockVerb();
       case "reset" -> new ResetVerb();
       case "why" -> new WhyVerb();
       case "which" -> new WhichVerb();
       case "ipvsadm" -> new IpvsadmVerb();
       case "events" -> new EventsVerb();
       case "trace" -> new TraceVerb();
+      case "connection-log" -> new ConnectionLogVerb();
       case "simulate" -> new SimulateVerb();
       case "genhash" -> new GenhashVerb();
       case "sync-key" -> new SyncKeyVerb();

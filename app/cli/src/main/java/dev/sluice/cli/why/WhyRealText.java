@@ -14,6 +14,7 @@ import dev.sluice.diagnose.symptom.ServerRemedy;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
 import java.time.Instant;
+import java.util.Objects;
 
 /** {@code sluice why real ADDRESS[:PORT]}: why a real server takes traffic, or does not. */
 final class WhyRealText {
@@ -60,6 +61,11 @@ final class WhyRealText {
         .append(p.signs().isEmpty() ? "" : ", but clients are affected")
         .append('\n')
         .append(TroubleText.paragraphs(p.signs(), "  ! "));
+    if (r.weightSource() != null || r.checks().stream().anyMatch(CheckDetail::ofAgent)) {
+      text.append("    source of the weight: ")
+          .append(Objects.requireNonNullElse(r.weightSource(), "the configuration"))
+          .append('\n');
+    }
     if (p.sorryServerActive()) {
       text.append("    the sorry server takes the traffic\n");
     }
@@ -80,7 +86,11 @@ final class WhyRealText {
     }
     // Kubernetes drains, too, and has its own sentence.
     boolean draining = r.state() == ServerCondition.DRAINING && why.kubernetes() == null;
-    if (r.drain() != null || draining || r.state() == ServerCondition.MAINTENANCE) {
+    if (draining && r.drainsItself()) {
+      text.append(
+          "    it has drained itself and gets no new clients; %d active and %d inactive connections are left%n"
+              .formatted(r.active(), r.inactive()));
+    } else if (r.drain() != null || draining || r.state() == ServerCondition.MAINTENANCE) {
       text.append(
           ("    it is drained and gets no new clients; %d active and %d inactive"
                       + " connections are left;")
@@ -100,11 +110,15 @@ final class WhyRealText {
     if (r.configuredWeight() == 0) {
       text.append(drained(p));
     }
-    if (r.checks().isEmpty()) {
+    if (r.checks().stream().allMatch(CheckDetail::ofAgent)) {
       text.append("    it has no health check, so it is assumed to be up\n");
     }
     boolean anyDown = r.checks().stream().anyMatch(WhyRealText::down);
     for (CheckDetail c : r.checks()) {
+      if (c.ofAgent()) {
+        text.append(agent(c));
+        continue;
+      }
       boolean decides = anyDown == down(c);
       text.append(decides ? "  > " : "    ")
           .append(c.type())
@@ -135,6 +149,18 @@ final class WhyRealText {
               "    the check connects to the VIP on this server (through_vip): if the service is running, the server has probably lost the VIP\n")
           .append("      remedy    " + ServerRemedy.addVip(r.address(), p.vip()) + "\n");
     }
+  }
+
+  /** An agent has no verdict and no history. */
+  private static String agent(CheckDetail c) {
+    return "    %s %s  %s%n      %d of %d %s got no valid answer%n"
+        .formatted(
+            c.type(),
+            c.target(),
+            c.at() == null ? "not tried yet" : c.evidence() + " (" + c.durationMs() + " ms)",
+            c.failed(),
+            c.runs(),
+            c.runs() == 1 ? "try" : "tries");
   }
 
   /** The target of a check with {@code through_vip} reads "VIP:PORT at SERVER". */

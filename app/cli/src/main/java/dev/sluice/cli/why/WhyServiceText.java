@@ -36,6 +36,7 @@ final class WhyServiceText {
           .append(portDrops(s))
           .append(serverDrops(s))
           .append(otherDrops(s))
+          .append(clientDrops(s))
           .append(redispatch(s))
           .append(
               s.synProxy()
@@ -96,6 +97,22 @@ final class WhyServiceText {
       }
     }
     return text.toString();
+  }
+
+  /** Drops that were asked for, and that leave single clients unserved. */
+  private static String clientDrops(Service s) {
+    long blocked = dropped(s, "blocked");
+    long limited = dropped(s, "limited");
+    return (blocked == 0
+            ? ""
+            : "  packets of blocked clients dropped so far (blocked): "
+                + blocked
+                + "; 'sluice get blocks' lists the networks\n")
+        + (limited == 0
+            ? ""
+            : "  packets dropped so far by max_new_connections_per_client (limited): "
+                + limited
+                + "; 'sluice trace' shows the clients\n");
   }
 
   /** The paused servers, and those whose clients went to others. */

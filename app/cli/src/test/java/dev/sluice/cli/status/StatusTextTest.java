@@ -323,10 +323,10 @@ public class StatusTextTest {
   @Test
   void jsonOfSomeObjects() {
     String answer = Api.toJson(REPORT);
-    assertThat(StatusJson.select(answer, List.of("vrrp")))
+    assertThat(StatusJson.select(answer, "{}", List.of("vrrp")))
         .startsWith("[{\"name\":\"VI_1\",\"state\":\"MASTER\",\"vrid\":51")
         .contains("\"master\":null");
-    assertThat(StatusJson.select(answer, List.of("checks", "reals")))
+    assertThat(StatusJson.select(answer, "{}", List.of("checks", "reals")))
         .startsWith(
             "{\"checks\":[{\"service_vip\":\"192.0.2.10\",\"service_port\":443,"
                 + "\"service_protocol\":\"tcp\",\"address\":\"10.1.0.11\",\"port\":443,"

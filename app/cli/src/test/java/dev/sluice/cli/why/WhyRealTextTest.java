@@ -76,6 +76,44 @@ class WhyRealTextTest {
             """);
   }
 
+  @Test
+  void namesTheAgentThatHasDrainedItsServer() {
+    var real =
+        Samples.of(
+            Real.class,
+            "10.0.0.11",
+            80,
+            0,
+            100,
+            ServerCondition.DRAINING,
+            2,
+            1,
+            0,
+            0,
+            0,
+            null,
+            List.of(check("AGENT_CHECK", "10.0.0.11:5555", "up", "ignored: connection refused")),
+            false,
+            false,
+            null,
+            null,
+            null,
+            null,
+            "AGENT_CHECK 10.0.0.11:5555 says 'drain'");
+    var place =
+        Samples.of(WhyReal.Place.class, "192.0.2.1", 80, "tcp", false, false, real, List.of());
+    assertThat(new WhyRealText(new WhyReal(List.of(place)), NOW).text())
+        .isEqualTo(
+            """
+            10.0.0.11:80 of tcp 192.0.2.1:80 is draining, weight 0 of 100
+                source of the weight: AGENT_CHECK 10.0.0.11:5555 says 'drain'
+                it has drained itself and gets no new clients; 2 active and 1 inactive connections are left
+                it has no health check, so it is assumed to be up
+                AGENT_CHECK 10.0.0.11:5555  ignored: connection refused (1.25 ms)
+                  3 of 40 tries got no valid answer
+            """);
+  }
+
   /** An operator who waits for a drained server to become idle learns which clients still come. */
   @Test
   void saysWhoStaysWithServerOfWeightZero() {

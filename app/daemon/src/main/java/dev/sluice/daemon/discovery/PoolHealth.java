@@ -59,7 +59,7 @@ public final class PoolHealth implements ServerHealth {
   private static Status status(PoolStatus.Real real, RealServer config) {
     return switch (real.state()) {
       case UP -> Status.USABLE;
-      case UNCHECKED -> config.checkers().isEmpty() ? Status.USABLE : Status.UNDECIDED;
+      case UNCHECKED -> config.healthChecks().isEmpty() ? Status.USABLE : Status.UNDECIDED;
       case GOING_DOWN -> Status.UNDECIDED;
       case DOWN, GOING_UP, DRAINING, MAINTENANCE -> Status.UNUSABLE;
     };

@@ -2,6 +2,7 @@ package dev.sluice.daemon.override;
 
 import dev.sluice.api.Api;
 import dev.sluice.api.override.AddressOrder;
+import dev.sluice.api.override.ClientBlock;
 import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.api.override.ServiceOverrides;
 import dev.sluice.api.override.StoredChange;
@@ -10,6 +11,7 @@ import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.override.AddressOrders;
+import dev.sluice.director.override.ClientBlocks;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.port.Effect;
 import dev.sluice.linux.state.Checksum;
@@ -35,7 +37,10 @@ public final class OverrideKeeper {
   private final StateFile store;
 
   private record Stored(
-      List<ServiceOverride> overrides, List<SharedChange> shared, List<AddressOrder> orders) {}
+      List<ServiceOverride> overrides,
+      List<SharedChange> shared,
+      List<AddressOrder> orders,
+      ClientBlocks blocks) {}
 
   /** Reads nothing until {@link #load}. */
   public OverrideKeeper(Path directory) {
@@ -57,7 +62,16 @@ public final class OverrideKeeper {
     ServiceOverrides file = Api.from(ServiceOverrides.class, json);
     List<AddressOrder> orders = file.orders() == null ? List.of() : List.copyOf(file.orders());
     orders.forEach(AddressOrders::check);
-    return new Stored(file.overrides(), StoredChanges.read(file.shared()), orders);
+    return new Stored(
+        file.overrides(), StoredChanges.read(file.shared()), orders, blocks(file.blocks()));
+  }
+
+  private static ClientBlocks blocks(@Nullable List<ClientBlock> stored) {
+    try {
+      return stored == null ? ClientBlocks.NONE : ClientBlocks.of(stored);
+    } catch (RuntimeException e) {
+      throw new IllegalArgumentException("a block of clients is not valid: " + e.getMessage(), e);
+    }
   }
 
   private Effect.StoreOverrides restore(Stored stored) {
@@ -80,7 +94,9 @@ public final class OverrideKeeper {
             e.getMessage());
       }
     }
-    var valid = new Effect.StoreOverrides(new Overrides(kept, added), stored.shared, stored.orders);
+    var valid =
+        new Effect.StoreOverrides(
+            new Overrides(kept, added, stored.blocks), stored.shared, stored.orders);
     if (kept.size() < all.size()) {
       LostState.setAside(
           store.path(),
@@ -91,7 +107,7 @@ public final class OverrideKeeper {
     LOG.log(
         System.Logger.Level.INFO,
         "runtime overrides restored, see ''sluice status'': {0}",
-        kept.size());
+        kept.size() + stored.blocks.size());
     return valid;
   }
 
@@ -111,7 +127,10 @@ public final class OverrideKeeper {
             ? null
             : Api.toJson(
                 new ServiceOverrides(
-                    overrides.all(), changes, next.orders().isEmpty() ? null : next.orders())));
+                    overrides.all(),
+                    changes,
+                    next.orders().isEmpty() ? null : next.orders(),
+                    overrides.blocks().size() == 0 ? null : overrides.blocks().all())));
   }
 
   /**

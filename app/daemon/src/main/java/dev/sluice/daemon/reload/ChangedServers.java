@@ -67,10 +67,10 @@ final class ChangedServers {
         new ChangePreview.Server(
             name(service),
             endpoint,
-            server.checkers().size(),
+            server.healthChecks().size(),
             inherits,
             service.pool().haSuspend()));
-    for (Checker checker : server.checkers()) {
+    for (Checker checker : server.healthChecks()) {
       Checker.Pace pace = checker.pace();
       int rounds = pace.rhythm() == null ? 1 : pace.rhythm().rise();
       Duration longest =

@@ -99,6 +99,18 @@ class OverrideKeeperTest {
   }
 
   @Test
+  void theNextDaemonHasTheBlockedClients() {
+    var keeper = new Node(false);
+    var _ = keeper.change(ServiceChange.block("2001:db8::/64", null, 60L, false), false);
+    assertThat(keeper.file.await()).isNull();
+    var next = new Node(false);
+    next.load();
+    assertThat(next.director.view().overrides().blocks().all())
+        .hasSize(1)
+        .isEqualTo(keeper.director.view().overrides().blocks().all());
+  }
+
+  @Test
   void theNextDaemonHasThem() {
     var keeper = new Node(false);
     assertThat(add(keeper, BLOCK.formatted("", "")).refused()).isNull();
@@ -202,7 +214,7 @@ class OverrideKeeperTest {
               block.getKey());
       Files.writeString(
           folder.resolve("overrides.json"),
-          Api.toJson(new ServiceOverrides(List.of(stored), null, null)));
+          Api.toJson(new ServiceOverrides(List.of(stored), null, null, null)));
       var keeper = new Node(false);
       assertThat(add(keeper, block.getKey()).refused()).contains("only allowed in the");
       keeper.load();

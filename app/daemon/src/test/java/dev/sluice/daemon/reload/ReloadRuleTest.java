@@ -304,6 +304,16 @@ class ReloadRuleTest {
   }
 
   @Test
+  void aMistypedConnectionLogDoesNotEndTheLog() throws IOException {
+    String logged = SERVICE.replace("80 {\n  real", "80 {\n  connection_log /var/log/web\n  real");
+    LoadResult before = read(logged);
+    assertThat(ReloadRule.loss(before, read(logged.replace("/var", "var")), true, true, "reload"))
+        .asString()
+        .contains("is not an absolute path", "connection_log of virtual_server");
+    assertThat(ReloadRule.loss(before, read(SERVICE), true, true, "reload")).isNull();
+  }
+
+  @Test
   void aLineThatIpvsCannotObeyDoesNotEndAService() {
     String denying = SERVICE.replace("80 {\n  real", "80 {\n  deny 10.9.0.0/16\n  real");
     LoadResult plain = ConfigLoader.parse("test.conf", SERVICE, ConfigEnvironment.ofThisMachine());

@@ -63,6 +63,9 @@ public final class ChangeReader {
       in.refuseUnread("'add' with a block");
       return new ServiceChange(operation, null, null, null, null, null, block);
     }
+    if (operation == Operation.BLOCK || operation == Operation.UNBLOCK) {
+      return ofClients(operation, in);
+    }
     Long weight =
         operation == Operation.SET || operation == Operation.ADD
             ? in.optionalNumber("weight", 0, Integer.MAX_VALUE)
@@ -92,6 +95,21 @@ public final class ChangeReader {
             : null;
     in.refuseUnread("'" + operation.word() + "'");
     return change.keeping(keep == null ? null : keep.intValue());
+  }
+
+  private static ServiceChange ofClients(Operation operation, Fields in) {
+    String network = in.text("network");
+    String service = in.optionalText("service");
+    ServiceChange change =
+        operation == Operation.UNBLOCK
+            ? ServiceChange.unblock(network, service)
+            : ServiceChange.block(
+                network,
+                service,
+                in.optionalNumber("deadline_seconds", 1, MAX_DEADLINE_SECONDS),
+                in.flag("force"));
+    in.refuseUnread("'" + operation.word() + "'");
+    return change;
   }
 
   /** A switchover. */

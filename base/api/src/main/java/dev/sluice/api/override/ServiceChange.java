@@ -9,11 +9,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param operation the kind of change, which says what of the rest counts
  * @param service a name, an address with or without port and protocol, or {@code fwmark 7}; null:
- *     every service that has the server
+ *     every service that has the server; of {@code block}: all services
  * @param real a server's name, or its address with or without port; null: every server of the
  *     service
  * @param weight of {@code set} and {@code add}
- * @param deadlineSeconds of {@code drain}: the time until {@code then}; null: none
+ * @param deadlineSeconds of {@code drain}: the time until {@code then}; of {@code block}: until it
+ *     expires; null: none
  * @param then of {@code drain} with a deadline: what becomes of connections that are left; {@code
  *     keep}, {@code reset}, or {@code drop}: as if the server was removed
  * @param block of {@code add} without a server: a {@code virtual_server} block in the
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * @param name of {@code add} with a server: its name; null: none
  * @param keep of {@code drain} and {@code maintenance}: refused if fewer servers would get the new
  *     clients of a service; null: never
+ * @param network of {@code block} and {@code unblock}: an address, or {@code ADDRESS/LENGTH}
+ * @param force of {@code block}: also if the network contains a director, a real server or
+ *     everybody. False is kept as null, since an older daemon refuses the field
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServiceChange(
@@ -32,7 +36,13 @@ public record ServiceChange(
     @Nullable Then then,
     @Nullable String block,
     @Nullable String name,
-    @Nullable Integer keep) {
+    @Nullable Integer keep,
+    @Nullable String network,
+    @Nullable Boolean force) {
+
+  public ServiceChange {
+    force = Boolean.TRUE.equals(force) ? force : null;
+  }
 
   /** Whatever is left. */
   public ServiceChange(
@@ -44,13 +54,23 @@ public record ServiceChange(
       @Nullable Then then,
       @Nullable String block,
       @Nullable String name) {
-    this(operation, service, real, weight, deadlineSeconds, then, block, name, null);
+    this(operation, service, real, weight, deadlineSeconds, then, block, name, null, null, null);
   }
 
   /** The same, if it leaves so many servers; null: whatever it leaves. */
   public ServiceChange keeping(@Nullable Integer servers) {
     return new ServiceChange(
-        operation, service, real, weight, deadlineSeconds, then, block, name, servers);
+        operation,
+        service,
+        real,
+        weight,
+        deadlineSeconds,
+        then,
+        block,
+        name,
+        servers,
+        network,
+        force);
   }
 
   /** Without a name. */
@@ -80,7 +100,11 @@ public record ServiceChange(
     /** No such server, or no such service. */
     REMOVE,
     /** As the file says. */
-    RESET;
+    RESET,
+    /** No new connections from a network; the present ones go on. */
+    BLOCK,
+    /** The end of that. */
+    UNBLOCK;
 
     /** The word in JSON. */
     @Json.Value
@@ -103,6 +127,24 @@ public record ServiceChange(
     public String word() {
       return name().toLowerCase(java.util.Locale.ROOT);
     }
+  }
+
+  /**
+   * A block.
+   *
+   * @param service null: all
+   * @param seconds until it expires; null: it does not
+   */
+  public static ServiceChange block(
+      String network, @Nullable String service, @Nullable Long seconds, boolean force) {
+    return new ServiceChange(
+        Operation.BLOCK, service, null, null, seconds, null, null, null, null, network, force);
+  }
+
+  /** The end of a network's block in one service; null: of all its blocks. */
+  public static ServiceChange unblock(String network, @Nullable String service) {
+    return new ServiceChange(
+        Operation.UNBLOCK, service, null, null, null, null, null, null, null, network, null);
   }
 
   /** A change of a server that needs no more than its name. */

@@ -203,7 +203,7 @@ public enum ProblemCode {
       "set share_changes on every director"),
   CHANGE_REFUSED(
       WARNING,
-      "A runtime change of a peer cannot be applied here.",
+      "A runtime change of a peer, or a stored block, cannot be applied here.",
       "apply the same configuration to both directors, or undo the change"),
   CHANGE_SET_ASIDE(
       WARNING,
@@ -241,6 +241,10 @@ public enum ProblemCode {
       WARNING,
       "The health_file cannot be written, so name servers do not follow this site.",
       "create its directory, and make it writable for the daemon"),
+  CONNECTION_LOG_INCOMPLETE(
+      WARNING,
+      "A connection_log cannot be opened, or has lost lines in the last minute.",
+      "make it a regular file on a local disk with free space"),
   LOCAL_PORTS_LOW(
       WARNING,
       "Full NAT has few free local ports left to a server.",

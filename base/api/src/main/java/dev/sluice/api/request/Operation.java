@@ -23,6 +23,7 @@ import dev.sluice.api.maintenance.SiteOrder;
 import dev.sluice.api.maintenance.StopAnswer;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.maintenance.SwitchoverOrder;
+import dev.sluice.api.override.BlockList;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.rollout.ChangePreview;
@@ -32,6 +33,7 @@ import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.status.Overview;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.TrafficHistory;
+import dev.sluice.api.trace.LogLines;
 import dev.sluice.api.trace.TraceAnswer;
 import dev.sluice.api.trace.WhichAnswer;
 import dev.sluice.api.why.WhyAnswer;
@@ -160,6 +162,7 @@ public enum Operation {
               text("virtual", "the address or name of a service"),
               text("server", "the address or name of a real server"))
           .paged("connections", IpvsTable.Connection.class)),
+  CONNECTION_LOG("connection-log", Request.FollowLog.class, LogLines.class, Right.READ),
   WHICH(
       "which",
       Request.Which.class,
@@ -225,8 +228,15 @@ public enum Operation {
       Route.at(
               "/api/v1/changes",
               "changeServices",
-              "Set runtime overrides of servers and services, all or nothing")
+              "Set runtime overrides of servers, services and clients, all or nothing")
           .withBody(ServiceChanges.class)),
+  BLOCKS(
+      "blocks",
+      Request.Blocks.class,
+      BlockList.class,
+      Right.READ,
+      Route.at("/api/v1/blocks", "listBlocks", "The networks whose clients are blocked")
+          .compressed()),
   SWITCHOVER(
       "switchover",
       Request.Switchover.class,

@@ -198,6 +198,19 @@ public sealed interface Request {
   }
 
   /**
+   * The next lines of the connection log.
+   *
+   * @param since {@code last} of the answer before; null: only those to come
+   * @param seconds how long to wait for a line where there is none
+   */
+  record FollowLog(@Nullable Long since, int seconds) implements Request {
+    static FollowLog read(Fields in) {
+      return new FollowLog(
+          in.optionalNumber("since", 0, Long.MAX_VALUE), Math.clamp(in.integer("seconds"), 0, 60));
+    }
+  }
+
+  /**
    * The active configuration.
    *
    * @param name only the top-level blocks that contain this text; null: all
@@ -230,6 +243,9 @@ public sealed interface Request {
       return new ChangeServices(ChangeReader.changes(in.object("services")));
     }
   }
+
+  /** The blocked networks. */
+  record Blocks() implements Request {}
 
   /** Gives addresses to another director. */
   record Switchover(SwitchoverOrder switchover) implements Guardable {

@@ -134,7 +134,7 @@ public final class ServerTrouble {
   }
 
   private static boolean isDrained(StatusReport.Real real) {
-    return real.drain() != null || real.state().isTakenOut();
+    return real.drain() != null || (real.state().isTakenOut() && !real.drainsItself());
   }
 
   /** {@code 2 of 3 servers are down (10.0.0.11, 10.0.0.12: connection refused)}. */

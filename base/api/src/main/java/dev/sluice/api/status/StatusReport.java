@@ -42,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * @param problems all that needs an operator, worst first
  * @param revision counts the runs of {@code apply --all} and {@code rollback --all} that the file
  *     has; 0: none
+ * @param blockCount how many blocks of clients there are; they are not among the {@code overrides}
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record StatusReport(
@@ -72,7 +73,8 @@ public record StatusReport(
     @Nullable KubernetesReport kubernetes,
     List<String> flapping,
     List<Problem> problems,
-    long revision) {
+    long revision,
+    int blockCount) {
   public StatusReport {
     // A daemon may be older than the command.
     signs = signs == null ? List.of() : signs;
@@ -311,6 +313,8 @@ public record StatusReport(
    *     does
    * @param redispatched connections that were moved from it to other servers since the daemon
    *     started; null: the service has no redispatch
+   * @param weightSource where its weight comes from, in words: an agent, a header, a script, a file
+   *     or an operator; null: from the configuration
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Real(
@@ -331,7 +335,8 @@ public record StatusReport(
       @Nullable String name,
       @Nullable ServerDrain drain,
       @Nullable String paused,
-      @Nullable Long redispatched) {
+      @Nullable Long redispatched,
+      @Nullable String weightSource) {
 
     /** The reason of a pause by {@code passive_check}. */
     public static final String SILENT = "not answering clients (passive_check)";
@@ -339,6 +344,11 @@ public record StatusReport(
     /** Why it is paused, also from a daemon that reports only {@code silent}; null: it is not. */
     public @Nullable String pauseReason() {
       return silent ? SILENT : paused;
+    }
+
+    /** Whether its agent or its {@code weight_header} has drained it, and no operator has. */
+    public boolean drainsItself() {
+      return state == ServerCondition.DRAINING && drain == null && weightSource != null;
     }
 
     /** Whether a pause is all that keeps new clients from it. */
@@ -420,7 +430,12 @@ public record StatusReport(
       long failed,
       long inARow,
       double downtimeSeconds,
-      List<CheckChange> changes) {}
+      List<CheckChange> changes) {
+    /** Whether it asks an agent: it always passes, and says nothing about the server's health. */
+    public boolean ofAgent() {
+      return type.equals("AGENT_CHECK");
+    }
+  }
 
   /** A check's verdict, and what decided it. */
   @Json(naming = Json.Naming.LowerUnderscore)

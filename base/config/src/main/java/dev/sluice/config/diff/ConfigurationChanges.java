@@ -16,6 +16,7 @@ import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -115,6 +116,9 @@ public final class ConfigurationChanges {
         if (earlier != null && later != null) {
           defaults(earlier, later).forEach(word -> lost.add(word + " of " + name));
         }
+        if (connectionLog(block) != null && connectionLog(other) == null) {
+          lost.add("connection_log of " + name);
+        }
         if (block instanceof VrrpInstance was && other instanceof VrrpInstance is) {
           defaults(was, is).forEach(word -> lost.add(word + " of " + name));
         }
@@ -156,6 +160,15 @@ public final class ConfigurationChanges {
       words.add("the multicast group " + Addresses.text(group));
     }
     return words;
+  }
+
+  private static @Nullable Path connectionLog(Object block) {
+    return switch (block) {
+      case VirtualServer s -> s.limits().connectionLog();
+      case SelectedService s -> connectionLog(s.service());
+      case Kubernetes k -> k.connectionLog();
+      default -> null;
+    };
   }
 
   /** How a service forwards; null: the block is none. */

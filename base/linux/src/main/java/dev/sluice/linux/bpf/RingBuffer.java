@@ -10,8 +10,9 @@ import java.lang.invoke.VarHandle;
 import java.util.function.LongConsumer;
 
 /**
- * Reads a BPF ring buffer whose records are one 64-bit word each. Its map's descriptor is readable
- * while it has any. libbpf's reader would need an upcall, which is slow to link at a start.
+ * Reads a BPF ring buffer whose records have one size, 8 bytes less than a power of two, so that
+ * none wraps around. Its map's descriptor is readable while it has any. libbpf's reader would need
+ * an upcall, which is slow to link at a start.
  */
 public final class RingBuffer {
   private static final VarHandle INT = JAVA_INT.varHandle();
@@ -30,19 +31,33 @@ public final class RingBuffer {
     data = producer.asSlice(page);
   }
 
-  /** Takes the words that are there now, oldest first. */
+  /** Reads one record, which is valid until it returns. */
+  @FunctionalInterface
+  public interface Reader {
+    void read(MemorySegment data, long offset);
+  }
+
+  /** Takes the records that are there now, each a 64-bit word, oldest first. */
   public void drain(LongConsumer reader) {
+    drain(Long.BYTES, Integer.MAX_VALUE, (from, at) -> reader.accept(from.get(JAVA_LONG, at)));
+  }
+
+  /** Takes at most so many of the records that are there now, oldest first. */
+  public void drain(int recordBytes, int most, Reader reader) {
+    long step = (long) HEADER_BYTES + recordBytes;
     long position = (long) LONG.getAcquire(consumer, 0L);
-    long end = (long) LONG.getAcquire(producer, 0L);
+    long end = Math.min((long) LONG.getAcquire(producer, 0L), position + most * step);
     while (position < end) {
       long at = position % data.byteSize();
       if (((int) INT.getAcquire(data, at) & BUSY) != 0) {
         return;
       }
-      long word = data.get(JAVA_LONG, at + HEADER_BYTES);
-      position += HEADER_BYTES + Long.BYTES;
-      LONG.setVolatile(consumer, 0L, position);
-      reader.accept(word);
+      position += step;
+      try {
+        reader.read(data, at + HEADER_BYTES);
+      } finally {
+        LONG.setVolatile(consumer, 0L, position);
+      }
     }
   }
 }

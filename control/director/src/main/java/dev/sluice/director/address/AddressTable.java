@@ -17,6 +17,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -173,13 +174,14 @@ public final class AddressTable {
 
   /** Whether this machine has an address in a network, other than a virtual one. */
   public boolean hasOwnAddressIn(Net network) {
+    return own().anyMatch(network::contains);
+  }
+
+  /** This machine's addresses, without the virtual ones. */
+  public Stream<InetAddress> own() {
     HostAddresses known = host;
-    return known != null
-        && known.held().stream()
-            .anyMatch(address ->
-                network.contains(address)
-                    && !virtual.contains(address)
-                    && owners.of(address).isEmpty());
+    return (known == null ? Stream.<InetAddress>empty() : known.held().stream())
+        .filter(address -> !virtual.contains(address) && owners.of(address).isEmpty());
   }
 
   /** Whether another director serves a service, and tells of its connections. */
@@ -265,13 +267,14 @@ public final class AddressTable {
     ServiceTable.Features f = service.features();
     return service.with(
         new ServiceTable.Features(
-            f.onePacket(),
-            f.engine(),
-            f.timeouts(),
-            f.lostServer(),
-            new ServiceTable.Access(List.of(self), List.of()),
-            f.newConnections(),
-            f.synProxy(),
-            Force.ALWAYS));
+                f.onePacket(),
+                f.engine(),
+                f.timeouts(),
+                f.lostServer(),
+                new ServiceTable.Access(List.of(self), List.of()),
+                f.newConnections(),
+                f.synProxy(),
+                Force.ALWAYS)
+            .withConnectionLog(f.connectionLog()));
   }
 }

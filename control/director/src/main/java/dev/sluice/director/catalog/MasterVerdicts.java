@@ -130,7 +130,7 @@ final class MasterVerdicts {
     long left =
         status.reals().stream()
             .filter(real -> verdicts.getOrDefault(real.key(), real.alive()))
-            .mapToLong(PoolStatus.Real::effectiveWeight)
+            .mapToLong(PoolStatus.Real::checkedWeight)
             .sum();
     if (left < Math.max(1, status.quorum())) {
       status.reals().stream()

@@ -143,7 +143,8 @@ final class Pools {
             result.evidence(),
             result.verifiedNanos(),
             returnedNanos,
-            result.refusing()),
+            result.refusing(),
+            result.report()),
         result.atNanos());
   }
 
@@ -200,6 +201,7 @@ final class Pools {
     if (waitingChanged
         || (differs && !pool.finishing().equals(step.pool().finishing()))
         || !step.events().isEmpty()
+        || (differs && !pool.withdrawn().equals(step.pool().withdrawn()))
         || (differs && input instanceof PoolInput.Tick)) {
       needsTable.run();
     } else if (differs) {

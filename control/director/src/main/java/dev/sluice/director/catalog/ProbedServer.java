@@ -44,7 +44,7 @@ final class ProbedServer {
   }
 
   static boolean asksServer(Checker checker) {
-    return !(checker instanceof Checker.FileValue);
+    return !(checker instanceof Checker.FileValue) && !checker.isAgent();
   }
 
   void on(ProbeReport report) {

@@ -39,6 +39,7 @@ public final class ServiceCatalog {
   private Map<VirtualServer.Key, Map<RealKey, Diagnosis>> manualUnusable = Map.of();
   private Map<VirtualServer.Key, Set<RealKey>> looping = Map.of();
   private final Map<VirtualServer.Key, Map<RealKey, Pause>> paused = new HashMap<>();
+  private ServiceTable.Blocked blocked = ServiceTable.Blocked.NOBODY;
   private long withholdings;
   private long changes;
   private long tableChanges;
@@ -57,6 +58,7 @@ public final class ServiceCatalog {
   List<VirtualServer.Key> apply(long now) {
     List<VirtualServer.Key> changed = applyToPools(now);
     written = sources.withoutOverrides();
+    blocked = sources.overrides().blocks().forPlane(plan);
     return changed;
   }
 
@@ -224,7 +226,7 @@ public final class ServiceCatalog {
     if (!loader.behindFirewall()) {
       all.replaceAll(addresses::applied);
     }
-    return new ServiceTable(all, plan.rules());
+    return new ServiceTable(all, plan.rules(), blocked);
   }
 
   private static ServiceTable.Service without(ServiceTable.Service service, Set<RealKey> servers) {

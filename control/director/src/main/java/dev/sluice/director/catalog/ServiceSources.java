@@ -2,6 +2,7 @@ package dev.sluice.director.catalog;
 
 import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.override.ClientBlocks;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plan.ServicePlan;
@@ -79,6 +80,18 @@ public final class ServiceSources {
     overrides = next;
     stale |= differ;
     return differ;
+  }
+
+  /** Ends the blocks whose time is over, and names them. A successor ends them again by itself. */
+  public List<String> expireBlocks(Moment now) {
+    ClientBlocks before = overrides.blocks();
+    ClientBlocks left = before.at(now.instant());
+    if (left.size() == before.size()) {
+      return List.of();
+    }
+    overrides = overrides.with(left);
+    stale = true;
+    return before.differences(left);
   }
 
   /** Whether a source has changed since the plan was made. */

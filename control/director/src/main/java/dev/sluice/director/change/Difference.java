@@ -13,11 +13,13 @@ import java.util.Map;
  * What other overrides do to the services that they are about.
  *
  * @param words a sentence part for each change
+ * @param blocks whether other clients are blocked
  */
 record Difference(
     Map<VirtualServer.Key, VirtualServer> before,
     Map<VirtualServer.Key, VirtualServer> after,
-    List<String> words) {
+    List<String> words,
+    boolean blocks) {
   static Difference of(
       Overrides old, Overrides next, Map<VirtualServer.Key, VirtualServer> file, Instant now) {
     Map<VirtualServer.Key, VirtualServer> touched = old.touched(file, next);
@@ -25,16 +27,18 @@ record Difference(
     Map<VirtualServer.Key, VirtualServer> after = next.over(touched, now);
     var words = new ArrayList<>(OverrideText.differences(before, after));
     words.addAll(OverrideText.deadlines(old, next, file));
-    return new Difference(before, after, words);
+    List<String> blocks = old.blocks().differences(next.blocks());
+    words.addAll(blocks);
+    return new Difference(before, after, words, !blocks.isEmpty());
   }
 
-  /** Why the plane has not taken it; empty: it has, or no service differs. */
+  /** Why the plane has not taken it; empty: it has, or nothing differs. */
   List<String> refusals(TableResult result) {
     var reasons = new ArrayList<>(result.shortage().lines());
     reasons.addAll(result.unsupported());
     if (!result.refusal().isEmpty()) {
       reasons.add(result.refusal());
     }
-    return reasons.isEmpty() || before.equals(after) ? List.of() : reasons;
+    return reasons.isEmpty() || (before.equals(after) && !blocks) ? List.of() : reasons;
   }
 }

@@ -83,7 +83,8 @@ final class ReplacedServices {
                 null));
       }
     }
-    return new Overrides(kept, overrides.added());
+    return new Overrides(
+        kept, overrides.added(), overrides.blocks().withoutServices(replaced::containsKey));
   }
 
   /**

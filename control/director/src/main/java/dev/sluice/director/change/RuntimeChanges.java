@@ -2,9 +2,9 @@ package dev.sluice.director.change;
 
 import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.override.AddressOrder;
+import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
-import dev.sluice.config.ServiceBlock;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.catalog.ServiceFlow;
@@ -13,6 +13,7 @@ import dev.sluice.director.cluster.SharedOverrides;
 import dev.sluice.director.drain.LastServers;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.override.AddressOrders;
+import dev.sluice.director.override.BlockEditor;
 import dev.sluice.director.override.ChangeApplier;
 import dev.sluice.director.override.ChangeRecorder;
 import dev.sluice.director.override.ChangeScope;
@@ -52,6 +53,7 @@ public final class RuntimeChanges {
   private final ServiceCatalog catalog;
   private final ServiceFlow services;
   private final SharedOverrides shared;
+  private final BlockRules blockRules;
   private final Outbox out;
   private final Queue<Input.ChangeOrdered> queue = new ArrayDeque<>();
   private final ReplacedServices replaced = new ReplacedServices();
@@ -93,11 +95,13 @@ public final class RuntimeChanges {
       ServiceCatalog catalog,
       ServiceFlow services,
       SharedOverrides shared,
+      BlockRules blockRules,
       Outbox out) {
     this.sources = sources;
     this.catalog = catalog;
     this.services = services;
     this.shared = shared;
+    this.blockRules = blockRules;
     this.out = out;
     this.closed =
         options.services() ? null : "this daemon runs VRRP only (--vrrp): it has no services";
@@ -158,6 +162,7 @@ public final class RuntimeChanges {
     if (trial != null) {
       return;
     }
+    nextGeneration("a deadline", sources.expireBlocks(now));
     boolean merged = shared.merge(now);
     unstored |= merged;
     if (!replaced.isEmpty()) {
@@ -261,9 +266,11 @@ public final class RuntimeChanges {
     ServiceChanges request = order.request();
     ChangeScope scope = scope(request);
     Overrides before = sources.overrides();
+    List<ServiceChange> changes = request.changes();
+    blockRules.check(changes);
     ChangeRecorder.Result made =
-        ChangeRecorder.change(
-            before, request.changes(), scope, file(), text -> service(order, text), now.instant());
+        ChangeRecorder.change(before, changes, scope, file(), order::service, now.instant());
+    made = BlockEditor.change(made, changes, file(), author(request), now.instant());
     State next =
         scope.shared()
             ? derive(
@@ -275,7 +282,7 @@ public final class RuntimeChanges {
                 made.overrides(),
                 shared.known().withLocal(made.values().keySet(), scope.site()),
                 AddressOrders.with(
-                    orders, request.changes(), before, made.overrides(), file(), now.instant()),
+                    orders, changes, before, made.overrides(), file(), now.instant()),
                 now);
     return new Trial(
         order,
@@ -284,13 +291,6 @@ public final class RuntimeChanges {
         made.values(),
         Difference.of(before, next.overrides, file(), now.instant()),
         warning);
-  }
-
-  private static VirtualServer service(Input.ChangeOrdered order, String text) {
-    return switch (Objects.requireNonNull(order.blocks().get(text))) {
-      case ServiceBlock.Accepted accepted -> accepted.service();
-      case ServiceBlock.Refused(String reason) -> throw new IllegalArgumentException(reason);
-    };
   }
 
   private ChangeScope scope(ServiceChanges request) {
@@ -364,7 +364,8 @@ public final class RuntimeChanges {
     String note = ServerAddresses.warnings(difference.before(), difference.after());
     return new ServiceChangesAnswer(
             generation, of.order.request().dryRun(), null, false, difference.words(), note)
-        .with(of.warning);
+        .with(of.warning)
+        .with(BlockEditor.stillBlocked(of.order.request().changes(), of.next.overrides.blocks()));
   }
 
   private void refuse(Input.ChangeOrdered order, boolean conflict, String why) {

@@ -159,6 +159,10 @@ final class Confirmations {
     NameLookup lookup = names.get();
     String problem = theirs.planeFault().isEmpty() ? null : theirs.planeFault();
     for (SharedChange change : command.changes) {
+      if (change.item().aspect() == SharedChange.Aspect.BLOCK && !theirs.knowsBlocks()) {
+        problem = change.value() == null ? problem : SharedChanges.WITHOUT_BLOCKS;
+        continue;
+      }
       SharedChange there = theirs.known().decisive(change.item());
       if (there == null || change.beats(there)) {
         return unconfirmed(peer);

@@ -373,6 +373,9 @@ public final class SharedOverrides {
   }
 
   private static Subject subject(Item item, NameLookup names) {
+    if (item.aspect() == Aspect.BLOCK) {
+      return Subject.of(Subject.Kind.ADDRESS, item.real());
+    }
     return item.real().isEmpty()
         ? new Subject(
             Subject.Kind.SERVICE, item.service(), names.ofIds(item.service(), null).service())

@@ -76,7 +76,7 @@ public record LastServers(@Nullable String refusal, @Nullable String warning) {
             null);
       }
       if (after.size() < before.size()) {
-        warning(names.label(pool.key()), status, after).ifPresent(warnings::add);
+        warning(names.label(pool.key()), status, after, entry.getValue()).ifPresent(warnings::add);
       }
     }
     int more = warnings.size() - NAMED;
@@ -93,13 +93,13 @@ public record LastServers(@Nullable String refusal, @Nullable String warning) {
       case DRAIN, MAINTENANCE -> true;
       case REMOVE -> change.real() != null;
       case SET -> Objects.equals(change.weight(), 0);
-      case UNDRAIN, ADD, RESET -> false;
+      case UNDRAIN, ADD, RESET, BLOCK, UNBLOCK -> false;
       case null -> false;
     };
   }
 
   private static Optional<String> warning(
-      String label, PoolStatus service, List<PoolStatus.Real> left) {
+      String label, PoolStatus service, List<PoolStatus.Real> left, Set<RealKey> leaving) {
     String sorry = "the sorry server gets its new clients";
     if (left.isEmpty()) {
       return Optional.of(
@@ -108,7 +108,11 @@ public record LastServers(@Nullable String refusal, @Nullable String warning) {
               + ": "
               + (service.sorry() == null ? "new clients are not served" : sorry));
     }
-    long weight = left.stream().mapToLong(PoolStatus.Real::effectiveWeight).sum();
+    long weight =
+        service.reals().stream()
+            .filter(r -> r.alive() && !leaving.contains(r.key()))
+            .mapToLong(PoolStatus.Real::checkedWeight)
+            .sum();
     return service.quorumUp() && weight < service.quorum() - service.hysteresis()
         ? Optional.of(
             "warning: this takes "

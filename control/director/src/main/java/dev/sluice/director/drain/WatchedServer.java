@@ -116,7 +116,7 @@ final class WatchedServer {
   }
 
   private String obstacle(PoolStatus.Real state, boolean silent) {
-    boolean checked = config != null && !config.checkers().isEmpty();
+    boolean checked = config != null && !config.healthChecks().isEmpty();
     String evidence = state.evidence().isEmpty() ? "" : ": " + state.evidence();
     if (state.state() == RealState.DOWN || state.state() == RealState.GOING_UP) {
       return "is down" + evidence;
@@ -133,7 +133,8 @@ final class WatchedServer {
     if (silent) {
       return "is up, but left clients without an answer";
     }
-    return state.weight() > 0 || state.reserve() ? "" : "is up, but has weight 0";
+    String source = state.weightSource() == null ? "" : ": " + state.weightSource();
+    return state.weight() > 0 || state.reserve() ? "" : "is up, but has weight 0" + source;
   }
 
   String cannotForward() {

@@ -46,7 +46,7 @@ record QuorumGap(boolean lost, long roundNanos) {
     long proven =
         pool.status().reals().stream()
             .filter(real -> real.alive() && !presumed.contains(real.key()))
-            .mapToLong(PoolStatus.Real::effectiveWeight)
+            .mapToLong(PoolStatus.Real::checkedWeight)
             .sum();
     VirtualServer.Pool rules = pool.config().pool();
     return proven >= Math.max(1, rules.quorum() - rules.hysteresis());
@@ -55,7 +55,7 @@ record QuorumGap(boolean lost, long roundNanos) {
   private static long round(VirtualServer service) {
     long longest = 0;
     for (RealServer server : service.realServers()) {
-      for (Checker checker : server.checkers()) {
+      for (Checker checker : server.healthChecks()) {
         Checker.Pace pace = checker.pace();
         Duration whileDown = pace.rhythm() == null ? null : pace.rhythm().whileDown();
         long pause =
@@ -75,6 +75,7 @@ record QuorumGap(boolean lost, long roundNanos) {
       case Checker.Dns dns -> dns.connection().timeout();
       case Checker.Udp udp -> udp.connection().timeout();
       case Checker.Ping ping -> ping.connection().timeout();
+      case Checker.Agent agent -> agent.connection().timeout();
       case Checker.Misc misc -> misc.timeout();
       case Checker.FileValue _ -> Duration.ZERO;
     };

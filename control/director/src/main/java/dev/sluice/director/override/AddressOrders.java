@@ -148,7 +148,8 @@ public final class AddressOrders {
       next.add(
           new AddressOrder(order.real(), order.address(), order.value(), List.copyOf(servers)));
     }
-    return new Result(new Overrides(List.copyOf(all.values()), before.added()), next, covered);
+    return new Result(
+        new Overrides(List.copyOf(all.values()), before.added(), before.blocks()), next, covered);
   }
 
   private static Map<String, ServiceOverride> index(Overrides overrides) {

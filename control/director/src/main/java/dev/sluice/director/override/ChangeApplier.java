@@ -65,14 +65,23 @@ public final class ChangeApplier {
       Overrides before,
       ChangeScope scope,
       Set<Item> local,
-      Map<VirtualServer.Key, VirtualServer> file) {
+      Map<VirtualServer.Key, VirtualServer> file,
+      Instant now) {
     var applier = new ChangeApplier(before, scope, local, file);
     // A server needs its service, and a weight its server.
     applier.follow(item -> item.aspect() == Aspect.PRESENCE && item.real().isEmpty());
     applier.follow(item -> item.aspect() == Aspect.PRESENCE && !item.real().isEmpty());
-    applier.follow(item -> item.aspect() != Aspect.PRESENCE);
+    applier.follow(item -> item.aspect() == Aspect.WEIGHT || item.aspect() == Aspect.ADMIN);
+    ClientBlocks blocks =
+        BlockEditor.follow(
+            before.blocks(),
+            scope,
+            item -> local.contains(item.at(scope.site())),
+            now,
+            applier.skipped,
+            applier.authors);
     return new Result(
-        new Overrides(List.copyOf(applier.all.values()), applier.added),
+        new Overrides(List.copyOf(applier.all.values()), applier.added, blocks),
         applier.skipped,
         applier.authors);
   }

@@ -66,14 +66,18 @@ public final class ChangeRecorder {
     this.byObject = index();
   }
 
-  /** As {@link OverrideEditor#change}; a shared change that is repeated is not refused. */
+  /**
+   * As {@link OverrideEditor#change}; a shared change that is repeated is not refused. It leaves
+   * blocks to {@link BlockEditor}.
+   */
   public static Result change(
       Overrides before,
-      List<ServiceChange> changes,
+      List<ServiceChange> all,
       ChangeScope scope,
       Map<VirtualServer.Key, VirtualServer> file,
       Function<String, VirtualServer> reader,
       Instant now) {
+    List<ServiceChange> changes = all.stream().filter(c -> !BlockEditor.isOfClients(c)).toList();
     if (!scope.shared() && scope.known().all().isEmpty()) {
       return new Result(
           OverrideEditor.change(before, changes, file, reader, now), Map.of(), Map.of());
@@ -139,6 +143,7 @@ public final class ChangeRecorder {
             object -> recordAll(object, removesServer || hasOwnDrain(object) ? object : null));
       }
       case RESET -> recordReset(c, objects);
+      case BLOCK, UNBLOCK -> {}
     }
   }
 
@@ -253,7 +258,7 @@ public final class ChangeRecorder {
   /** Records a change that was refused because it has been made already; false: it has not. */
   private boolean repeat(ServiceChange c) {
     return switch (c.operation()) {
-      case SET, DRAIN, MAINTENANCE, UNDRAIN -> false;
+      case SET, DRAIN, MAINTENANCE, UNDRAIN, BLOCK, UNBLOCK -> false;
       case ADD -> c.real() == null ? repeatAddService(c.block()) : repeatAddServer(c);
       case REMOVE -> (c.service() != null || c.real() != null) && repeatRemove(c);
       case RESET -> {
@@ -266,7 +271,7 @@ public final class ChangeRecorder {
 
   private Stream<Item> everChanged() {
     return Stream.concat(
-        scope.known().byItem().keySet().stream().filter(item -> item.appliesAt(scope.site())),
+        scope.known().byItem().keySet().stream().filter(scope::isOfOwnServices),
         overrides.all().stream()
             .filter(o -> o.added() || o.removed())
             .map(o -> scope.item(o, Aspect.PRESENCE)));

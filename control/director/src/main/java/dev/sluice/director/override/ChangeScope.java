@@ -36,10 +36,15 @@ public record ChangeScope(boolean shared, String site, ChangeSet known) {
     return new Item(site, o.service(), Objects.requireNonNullElse(o.real(), ""), aspect);
   }
 
-  /** The items of this site that a shared change overrides. */
+  /** Whether an item is about services or servers of this site; a block is about clients. */
+  boolean isOfOwnServices(Item item) {
+    return item.aspect() != Aspect.BLOCK && item.appliesAt(site);
+  }
+
+  /** Those of them that a shared change overrides. */
   Stream<Item> active() {
     return known.all().stream()
-        .filter(change -> change.value() != null && change.item().appliesAt(site))
+        .filter(change -> change.value() != null && isOfOwnServices(change.item()))
         .map(SharedChange::item);
   }
 
@@ -47,6 +52,9 @@ public record ChangeScope(boolean shared, String site, ChangeSet known) {
   List<VirtualServer> decidedBy(
       SharedChange change, Map<VirtualServer.Key, VirtualServer> services) {
     Item item = change.item();
+    if (item.aspect() == Aspect.BLOCK) {
+      return List.of();
+    }
     List<Item> targets =
         item.isOfAnyService()
             ? servers(services.values(), Set.of(item.real()))

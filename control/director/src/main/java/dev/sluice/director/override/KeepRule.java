@@ -140,6 +140,7 @@ public record KeepRule(
   private static boolean mayTakeOut(SharedChange change) {
     return switch (change.item().aspect()) {
       case ADMIN -> change.value() != null;
+      case BLOCK -> false;
       case WEIGHT -> "0".equals(change.value());
       case PRESENCE ->
           !change.item().real().isEmpty()

@@ -68,17 +68,17 @@ public record KnownChanges(ChangeSet set, Map<Item, ChangeVersion> local) {
   /** Applies the changes to the services of a director of this site. */
   public Applied apply(
       Overrides before, String site, Map<VirtualServer.Key, VirtualServer> file, Instant now) {
-    Applied first = applyOnce(before, site, file);
+    Applied first = applyOnce(before, site, file, now);
     List<SharedChange> copies =
         SharedCover.copies(
             new ChangeScope(true, site, set),
             before,
             () -> first.result.overrides().over(file, now).values());
-    return copies.isEmpty() ? first : with(set.merged(copies)).applyOnce(before, site, file);
+    return copies.isEmpty() ? first : with(set.merged(copies)).applyOnce(before, site, file, now);
   }
 
   private Applied applyOnce(
-      Overrides before, String site, Map<VirtualServer.Key, VirtualServer> file) {
+      Overrides before, String site, Map<VirtualServer.Key, VirtualServer> file, Instant now) {
     var lasting = new LinkedHashMap<>(local);
     lasting
         .entrySet()
@@ -90,6 +90,6 @@ public record KnownChanges(ChangeSet set, Map<Item, ChangeVersion> local) {
         lasting.keySet().stream().map(item -> item.at(site)).collect(Collectors.toSet());
     return new Applied(
         new KnownChanges(set, lasting),
-        ChangeApplier.apply(before, new ChangeScope(true, site, set), kept, file));
+        ChangeApplier.apply(before, new ChangeScope(true, site, set), kept, file, now));
   }
 }

@@ -41,6 +41,7 @@ public final class OverrideEditor {
   private final Map<String, ServiceOverride> all = new LinkedHashMap<>();
 
   private final Map<VirtualServer.Key, VirtualServer> added;
+  private final ClientBlocks blocks;
 
   private OverrideEditor(
       Overrides before,
@@ -52,6 +53,7 @@ public final class OverrideEditor {
     this.now = now.truncatedTo(ChronoUnit.SECONDS);
     before.all().forEach(o -> all.put(name(o.service(), o.real()), o));
     this.added = new HashMap<>(before.added());
+    this.blocks = before.blocks();
   }
 
   /**
@@ -89,7 +91,7 @@ public final class OverrideEditor {
   }
 
   private Overrides result() {
-    return new Overrides(List.copyOf(all.values()), added);
+    return new Overrides(List.copyOf(all.values()), added, blocks);
   }
 
   private void change(ServiceChange c) {
@@ -128,6 +130,7 @@ public final class OverrideEditor {
       case ADD -> add(c);
       case REMOVE -> remove(c);
       case RESET -> reset(c);
+      case BLOCK, UNBLOCK -> throw new IllegalStateException("that is for BlockEditor");
     }
   }
 

@@ -80,13 +80,18 @@ public final class OverrideText {
     var parts = new ArrayList<String>();
     if (before.weight() != after.weight()) {
       parts.add("has weight " + after.weight() + " instead of " + before.weight());
+    } else if ((before.replacedWeight() == null) != (after.replacedWeight() == null)) {
+      parts.add(
+          after.replacedWeight() == null
+              ? "has the weight that it reports again"
+              : "has weight " + after.weight() + ", whatever it reports");
     }
     AdminState admin = after.admin();
     if (admin != before.admin()) {
       parts.add(
           admin == null
               ? "gets new connections again"
-                  + (after.checkers().isEmpty() ? "" : " once a check passes")
+                  + (after.healthChecks().isEmpty() ? "" : " once a check passes")
               : switch (admin) {
                 case DRAIN -> "gets no new connections";
                 case MAINTENANCE -> "gets no new connections, and is not checked";

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * PRESENCE  removed | added [NAME] (a server) | the block (a service)
  * WEIGHT    5
  * ADMIN     maintenance | drain [DEADLINE keep|reset|drop]
+ * BLOCK     forever | its end, in milliseconds since 1970
  * </pre>
  */
 public final class OverrideValues {
@@ -42,6 +43,7 @@ public final class OverrideValues {
     }
     Then then = o.then();
     return switch (aspect) {
+      case BLOCK -> null;
       case WEIGHT -> o.weight() == null ? null : o.weight().toString();
       case ADMIN -> then == null ? o.admin() : o.admin() + " " + o.deadline() + " " + then.word();
       case PRESENCE -> {
@@ -132,6 +134,9 @@ public final class OverrideValues {
 
   /** Whether an item names its site, service and server as a director does. */
   public static boolean isValid(Item item) {
+    if (item.aspect() == Aspect.BLOCK) {
+      return BlockEditor.isValid(item);
+    }
     boolean ofServer = !item.real().isEmpty();
     boolean mayBeWide = ofServer && item.aspect() == Aspect.ADMIN;
     boolean everywhere = item.site().equals(Item.ANY);
@@ -172,6 +177,7 @@ public final class OverrideValues {
               value == null
                   ? "reset of the weight"
                   : "weight " + (value.matches("[0-9]{1,10}") ? value : Names.quoted(value));
+          case BLOCK -> value == null ? "unblock" : "block";
           case PRESENCE -> value == null ? "reset" : value.equals(REMOVED) ? "removal" : "addition";
         };
     return "the " + what + " of " + label(change.item(), names) + " (" + change.author() + ")";
@@ -185,6 +191,9 @@ public final class OverrideValues {
 
   /** The server or service of a change, with their names. */
   public static String label(Item item, NameLookup names) {
+    if (item.aspect() == Aspect.BLOCK) {
+      return item.subject();
+    }
     ServerNames its = names.ofIds(item.service(), item.real().isEmpty() ? null : item.real());
     String service = ObjectNames.label(its.service(), item.service());
     return item.real().isEmpty()

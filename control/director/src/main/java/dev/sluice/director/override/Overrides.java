@@ -22,11 +22,13 @@ import org.jspecify.annotations.Nullable;
  * makes the next one.
  *
  * @param all in the order in which their objects were first changed
- * @param added the services of the added blocks
+ * @param added the services of the added {@code virtual_server} blocks
+ * @param blocks the blocked clients
  */
-public record Overrides(List<ServiceOverride> all, Map<VirtualServer.Key, VirtualServer> added) {
+public record Overrides(
+    List<ServiceOverride> all, Map<VirtualServer.Key, VirtualServer> added, ClientBlocks blocks) {
   /** Everything is as the file says. */
-  public static final Overrides NONE = new Overrides(List.of(), Map.of());
+  public static final Overrides NONE = new Overrides(List.of(), Map.of(), ClientBlocks.NONE);
 
   public Overrides {
     all = List.copyOf(all);
@@ -35,7 +37,12 @@ public record Overrides(List<ServiceOverride> all, Map<VirtualServer.Key, Virtua
 
   /** Whether everything is as the file says. */
   public boolean isEmpty() {
-    return all.isEmpty();
+    return all.isEmpty() && blocks.size() == 0;
+  }
+
+  /** With other blocked clients. */
+  public Overrides with(ClientBlocks others) {
+    return new Overrides(all, added, others);
   }
 
   /**
@@ -112,7 +119,7 @@ public record Overrides(List<ServiceOverride> all, Map<VirtualServer.Key, Virtua
       RealServer real = reals.get(at);
       Integer weight = o.weight();
       if (weight != null) {
-        real = real.with(weight);
+        real = real.overridden(weight);
       }
       AdminState admin = admin(o, now);
       if (admin != null) {
@@ -198,7 +205,7 @@ public record Overrides(List<ServiceOverride> all, Map<VirtualServer.Key, Virtua
 
   /** Without the overrides of objects that a file does not have. */
   public Overrides within(Map<VirtualServer.Key, VirtualServer> file) {
-    return new Overrides(all.stream().filter(o -> concerns(o, file)).toList(), added);
+    return new Overrides(all.stream().filter(o -> concerns(o, file)).toList(), added, blocks);
   }
 
   /** The next moment at which a deadline changes something; null: none will. */

@@ -62,6 +62,7 @@ public record SufficientTables(Set<InetAddress> addresses) {
         && service.key().protocol() != Protocol.SCTP
         && service.persistence().timeoutSeconds() == 0
         && service.features().newConnections() == 0
+        && service.features().newConnectionsPerClient() == 0
         && service.features().synProxy().equals(SynProxy.OFF)
         && service.reals().stream()
             .allMatch(real -> real.upperThreshold() == 0 && !real.method().translates());

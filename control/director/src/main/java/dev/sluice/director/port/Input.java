@@ -135,6 +135,18 @@ public sealed interface Input {
       return new ChangeOrdered(number, request, blocks);
     }
 
+    /**
+     * The service of one of its blocks.
+     *
+     * @throws IllegalArgumentException that is refused
+     */
+    public VirtualServer service(String text) {
+      return switch (Objects.requireNonNull(blocks.get(text))) {
+        case ServiceBlock.Accepted accepted -> accepted.service();
+        case ServiceBlock.Refused(String reason) -> throw new IllegalArgumentException(reason);
+      };
+    }
+
     private static ServiceBlock parse(String text, boolean ipvs) {
       ServiceBlock block = ServiceBlock.parse("the added block", text);
       return ipvs && block instanceof ServiceBlock.Accepted(var _, String reason) && reason != null

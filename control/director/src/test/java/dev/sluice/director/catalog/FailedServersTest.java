@@ -10,6 +10,7 @@ import dev.sluice.check.CheckPhase;
 import dev.sluice.check.CheckResult;
 import dev.sluice.check.CheckTarget;
 import dev.sluice.check.ProbeReport;
+import dev.sluice.config.model.check.WeightReport;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
@@ -61,7 +62,8 @@ class FailedServersTest {
                   outcome,
                   at,
                   at,
-                  refusing)));
+                  refusing,
+                  WeightReport.NONE)));
     }
   }
 

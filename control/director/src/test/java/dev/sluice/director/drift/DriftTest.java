@@ -10,6 +10,7 @@ import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.override.ClientBlocks;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
@@ -57,7 +58,7 @@ class DriftTest {
     director.give(
         new Input.ChangesRestored(
             new Effect.StoreOverrides(
-                new Overrides(List.of(drain), Map.of()), List.of(), List.of())));
+                new Overrides(List.of(drain), Map.of(), ClientBlocks.NONE), List.of(), List.of())));
   }
 
   private static DriftAnswer.Peer diff(TestPair pair) {

@@ -272,7 +272,7 @@ class OverridesTest {
             null);
     Overrides removed =
         change(
-            new Overrides(List.of(added), Map.of()),
+            new Overrides(List.of(added), Map.of(), ClientBlocks.NONE),
             ServiceChange.of(Operation.REMOVE, null, "10.0.0.2"));
     assertThat(http(removed)).isEqualTo("10.0.0.1:80 1");
   }

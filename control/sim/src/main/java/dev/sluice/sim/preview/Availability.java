@@ -132,7 +132,7 @@ final class Availability {
     if (written.isEmpty()) {
       return "does not reach the sorry server " + name + ", which nothing checks";
     }
-    return written.stream().anyMatch(r -> r.checkers().isEmpty() && r.bfdChecks().isEmpty())
+    return written.stream().anyMatch(r -> r.healthChecks().isEmpty() && r.bfdChecks().isEmpty())
         ? "does not reach " + name + ", which has no check"
         : "sends clients to " + name + ", which it does not reach";
   }

@@ -34,7 +34,7 @@ public record Delays(long checks, long lease, long announcing) {
     long checks =
         pools.stream()
             .flatMap(pool -> pool.realServers().stream())
-            .flatMap(server -> server.checkers().stream())
+            .flatMap(server -> server.healthChecks().stream())
             .mapToLong(Delays::verdict)
             .max()
             .orElse(0);
@@ -84,6 +84,7 @@ public record Delays(long checks, long lease, long announcing) {
           case Checker.Dns dns -> dns.connection().timeout();
           case Checker.Udp udp -> udp.connection().timeout();
           case Checker.Ping ping -> ping.connection().timeout();
+          case Checker.Agent agent -> agent.connection().timeout();
           case Checker.Misc misc -> misc.timeout();
           case Checker.FileValue _ -> Duration.ZERO;
         };

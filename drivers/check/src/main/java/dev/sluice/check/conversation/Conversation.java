@@ -1,5 +1,6 @@
 package dev.sluice.check.conversation;
 
+import dev.sluice.config.model.check.WeightReport;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +64,11 @@ public interface Conversation {
 
   /** The verdict; null while it is open. */
   @Nullable AnswerVerdict verdict();
+
+  /** What the server has said of its weight. */
+  default WeightReport report() {
+    return WeightReport.NONE;
+  }
 
   /** Whether the first byte of the answer has been received. */
   boolean answering();

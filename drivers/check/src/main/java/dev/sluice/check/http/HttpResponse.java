@@ -62,6 +62,8 @@ public final class HttpResponse {
   private String problem = "";
   private String location = "";
   private boolean bodyless;
+  private @Nullable String keptName;
+  private @Nullable String kept;
   private @Nullable String digest;
 
   /**
@@ -97,6 +99,21 @@ public final class HttpResponse {
   public HttpResponse withoutBody() {
     bodyless = true;
     return this;
+  }
+
+  /** Keeps the value of this header for {@link #kept}. */
+  public void keep(String name) {
+    keptName = name;
+  }
+
+  /** Whether a header is one that {@link #keep} has asked for. */
+  public boolean keeps(String name) {
+    return name.equalsIgnoreCase(keptName);
+  }
+
+  /** The last value of that header; null: the response has none. */
+  public @Nullable String kept() {
+    return kept;
   }
 
   /** The {@code Location} of a redirect; empty: none. */
@@ -342,6 +359,9 @@ public final class HttpResponse {
     }
     String name = text.substring(0, colon).strip().toLowerCase(Locale.ROOT);
     String value = text.substring(colon + 1).strip();
+    if (keeps(name)) {
+      kept = value;
+    }
     if (name.equals("content-length")) {
       if (value.isEmpty() || value.length() > 18 || !value.chars().allMatch(HttpResponse::digit)) {
         bad("content-length is not a number");
@@ -360,6 +380,7 @@ public final class HttpResponse {
       // 100 Continue and its like: the real answer follows (RFC 9110 section 15.2).
       contentLength = -1;
       chunked = false;
+      kept = null;
       at = At.STATUS;
       return;
     }

@@ -61,7 +61,9 @@ public final class Http2UrlConversation extends Http2Conversation {
           return; // 100 and its like: the answer follows
         }
         status = h.value();
-      } else if (h.name().equals("content-length") || h.name().equals("location")) {
+      } else if (h.name().equals("content-length")
+          || h.name().equals("location")
+          || response.keeps(h.name())) {
         head.append(h.name()).append(": ").append(h.value()).append("\r\n");
       }
     }

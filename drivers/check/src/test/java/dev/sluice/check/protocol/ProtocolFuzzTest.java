@@ -80,6 +80,7 @@ class ProtocolFuzzTest {
             "Redis", () -> new RedisConversation("ann", "secret"), "2b4f4b0d0a", "2b504f4e470d0a"),
         Protocol.of(
             "LDAP", LdapConversation::new, "308400000010 020101 618400000007 0a0100 0400 0400"),
+        Protocol.of("agent", () -> new AgentConversation("web"), "757020373525202320780d0a"),
         Protocol.of("memcached", MemcachedConversation::new, "56455253494f4e20312e362e31380d0a"),
         Protocol.of(
             "SSH",

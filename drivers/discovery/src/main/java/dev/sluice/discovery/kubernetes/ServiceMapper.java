@@ -19,6 +19,7 @@ import dev.sluice.discovery.kubernetes.ClusterService.Port;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
 import java.net.InetAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -114,9 +115,9 @@ final class ServiceMapper {
         service.id());
   }
 
-  private static ConnectionLimits limits(
-      @Nullable List<Net> ranges, int family, Protocol protocol) {
-    if (ranges == null && protocol != Protocol.UDP) {
+  private ConnectionLimits limits(@Nullable List<Net> ranges, int family, Protocol protocol) {
+    Path log = scope.settings().connectionLog();
+    if (ranges == null && protocol != Protocol.UDP && log == null) {
       return ConnectionLimits.none();
     }
     List<Net> allow =
@@ -138,9 +139,11 @@ final class ServiceMapper {
         allow,
         deny,
         0,
+        0,
         ConnectionLimits.SynProxy.OFF,
         ConnectionLimits.none().drain(),
-        false);
+        false,
+        log);
   }
 
   /** The nodes or pods that a Service is forwarded to, with those that are left out. */
@@ -200,7 +203,8 @@ final class ServiceMapper {
               List.of(),
               QUIET,
               backend.weight() == 0 ? AdminState.DRAIN : null,
-              ObjectNames.isName(backend.name()) ? backend.name() : null));
+              ObjectNames.isName(backend.name()) ? backend.name() : null,
+              null));
     }
     PoolPolicy.Nodes nodes =
         allocation.options().method() == Method.PODS

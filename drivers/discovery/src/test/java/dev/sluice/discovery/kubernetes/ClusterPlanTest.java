@@ -104,6 +104,13 @@ class ClusterPlanTest {
   }
 
   @Test
+  void theBlocksConnectionLogIsThatOfEachService() {
+    Scope logged = TestCluster.scope("pool main 192.0.2.100-192.0.2.109", "connection_log /log");
+    assertThat(cluster.plan(logged).services().getFirst().limits().connectionLog())
+        .hasToString("/log");
+  }
+
+  @Test
   void sourceRangesFailClosed() {
     web.annotate(
         "service.beta.kubernetes.io/load-balancer-source-ranges", "198.51.100.7/24, 2001:db8::/32");

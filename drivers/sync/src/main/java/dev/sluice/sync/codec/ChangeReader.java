@@ -68,7 +68,10 @@ final class ChangeReader {
       return;
     }
     if (type == FrameFormat.CHANGES) {
-      complete = new SharedChanges(in.get() != 0, new ChangeSet(known), skipped, line(in));
+      boolean enabled = in.get() != 0;
+      String planeFault = line(in);
+      boolean knowsBlocks = in.hasRemaining() && in.get() != 0;
+      complete = new SharedChanges(enabled, new ChangeSet(known), skipped, planeFault, knowsBlocks);
       skipped.clear();
       return;
     }

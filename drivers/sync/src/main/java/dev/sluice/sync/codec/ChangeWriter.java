@@ -49,6 +49,7 @@ final class ChangeWriter {
     }
     record.writeBoolean(changes.enabled());
     reason(changes.planeFault());
+    record.writeBoolean(changes.knowsBlocks());
     send(FrameFormat.CHANGES, to);
     last = changes;
   }

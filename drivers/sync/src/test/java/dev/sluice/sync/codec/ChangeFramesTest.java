@@ -72,6 +72,16 @@ class ChangeFramesTest {
   }
 
   @Test
+  void blocksOfClientsArriveAndSoDoesThatAPeerKnowsNone() throws IOException {
+    var clients = new Item(Item.ANY, Item.ANY, "2001:db8::/64", Aspect.BLOCK);
+    ChangeSet set = ChangeSet.EMPTY.with(Map.of(clients, SharedChange.FOREVER), "ann", 1, 5);
+    send(new SharedChanges(true, set, Map.of(), ""));
+    send(new SharedChanges(true, set, Map.of(), "", false));
+
+    assertThat(CodecTest.read(new ByteArrayInputStream(bytes.toByteArray()))).isEqualTo(sent);
+  }
+
+  @Test
   void damagedFramesAreRefusedWithoutACrash() throws IOException {
     ChangeSet set = ChangeSet.EMPTY.with(Map.of(BLOCK, "removed", DRAIN, "drain"), "ann", 1, 5);
     send(new SharedChanges(true, set, Map.of(DRAIN, "why"), ""));

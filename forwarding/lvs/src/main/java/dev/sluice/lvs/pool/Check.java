@@ -1,7 +1,9 @@
 package dev.sluice.lvs.pool;
 
 import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.check.WeightReport;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,15 +25,41 @@ record Check(
       boolean turning,
       @Nullable Integer dynamicWeight,
       String evidence,
-      boolean refusing) {
+      boolean refusing,
+      WeightReport report) {
+    /** An agent never has a verdict: only its report is kept. */
     static Said of(PoolInput.Verdict v) {
+      return v.checker().isAgent()
+          ? new Said(false, true, false, null, "", false, v.report())
+          : new Said(
+              v.decided(),
+              v.up(),
+              v.turning(),
+              v.dynamicWeight(),
+              v.evidence(),
+              v.refusing(),
+              v.report());
+    }
+
+    /** What is left of it when a reload replaces its checker. */
+    Said keptFor(Checker before, Checker after) {
       return new Said(
-          v.decided(), v.up(), v.turning(), v.dynamicWeight(), v.evidence(), v.refusing());
+          decided,
+          up,
+          turning,
+          after.movesWeight() ? dynamicWeight : null,
+          evidence,
+          refusing,
+          Objects.equals(before.reporter(), after.reporter()) ? report : WeightReport.NONE);
     }
 
     /** Whether the checker has not tried yet: as if nobody had said anything. */
     boolean nothing() {
-      return !decided && !turning && dynamicWeight == null && evidence.isEmpty();
+      return !decided
+          && !turning
+          && dynamicWeight == null
+          && evidence.isEmpty()
+          && report.isEmpty();
     }
   }
 
@@ -61,19 +89,34 @@ record Check(
         && (server.port() == 0 || to.port() == server.port());
   }
 
-  /** Whether it asks the server, and has not done so to the end since that time. */
+  /** Whether it checks the server, and has not done so to the end since that time. */
   boolean unverifiedSince(long nanos) {
     return (verifiedNanos == NEVER || verifiedNanos < nanos)
-        && !(checker instanceof Checker.FileValue);
+        && !(checker instanceof Checker.FileValue)
+        && !checker.isAgent();
   }
 
   boolean decided() {
     return last != null && last.decided();
   }
 
+  /** Whether its first verdict is still to come. */
+  boolean pending() {
+    return !decided() && !checker.isAgent();
+  }
+
+  /** The weight of a script, or the difference of a file, as long as it passes; null: none. */
+  @Nullable Integer dynamicWeight() {
+    return last != null && up() ? last.dynamicWeight() : null;
+  }
+
+  WeightReport report() {
+    return last == null ? WeightReport.NONE : last.report();
+  }
+
   boolean up() {
     if (last == null || !last.decided()) {
-      return !held;
+      return !held || checker.isAgent();
     }
     return last.up() || spared;
   }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A server that is not alive is absent, or there with weight 0 and as lost under {@code
  * inhibit_on_failure}, or while it refuses under {@code lost_server graceful}. While the sorry
  * server is in, that holds for every real server. One that an operator has taken out stays with
- * weight 0, whatever its checks say, and so does one on probation.
+ * weight 0, whatever its checks say, and so does one that has drained itself or is on probation.
  */
 final class DesiredService {
   private DesiredService() {}
@@ -111,7 +111,7 @@ final class DesiredService {
     if (m.use() == NodeChoice.Use.CHOSEN && !reserve) {
       return real(m, m.config().weight());
     }
-    if ((m.waiting() || m.use() == NodeChoice.Use.AVOIDED || m.lacksProxy())
+    if ((m.waiting() || m.withdrawn() || m.use() == NodeChoice.Use.AVOIDED || m.lacksProxy())
         && m.unusable() == null) {
       return real(m, 0).as(Lost.DRAINED);
     }
@@ -207,11 +207,13 @@ final class DesiredService {
             },
             new ServiceTable.Access(prefixes(own.allow()), prefixes(own.deny())),
             own.newConnections(),
+            own.newConnectionsPerClient(),
             own.synProxy(),
             ServiceTable.Force.ALWAYS,
             own.redispatch(),
             probesIdle && !unchecked && config.key().protocol() == Protocol.TCP,
-            own.redispatch() && members.stream().anyMatch(Member::recoverable));
+            own.redispatch() && members.stream().anyMatch(Member::recoverable),
+            own.connectionLog());
     return features.equals(ServiceTable.Features.NONE) ? ServiceTable.Features.NONE : features;
   }
 

@@ -54,6 +54,6 @@ final class LastServer {
   }
 
   private static boolean serves(Member m) {
-    return m.alive() && m.effectiveWeight() > 0;
+    return m.alive() && m.checkedWeight() > 0;
   }
 }

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param tenths the part of its weight that it has: below 10 while it starts slowly
  * @param unusable why no packet can reach it, whatever its checks say; null: they can
  * @param probation null: it waits for no check
+ * @param reported null: it has reported nothing of itself
  */
 record Member(
     RealKey key,
@@ -35,7 +36,8 @@ record Member(
     int tenths,
     @Nullable Diagnosis unusable,
     @Nullable Probation probation,
-    Use use) {
+    Use use,
+    @Nullable Reported reported) {
   /** The whole weight. */
   static final int WHOLE = 10;
 
@@ -61,7 +63,7 @@ record Member(
     }
     RealKey key = new RealKey(config.address(), config.port());
     return new Member(
-        key, config, checks, nowNanos, nowNanos, nowNanos, WHOLE, null, null, Use.AS_CHECKED);
+        key, config, checks, nowNanos, nowNanos, nowNanos, WHOLE, null, null, Use.AS_CHECKED, null);
   }
 
   /** Begins with little where it has come back after a failure, whatever brought it back. */
@@ -69,7 +71,17 @@ record Member(
     boolean begins = before.unusable != null && nowNanos - newNanos < BEGINNING_NANOS;
     return before.failed() && !before.alive() && alive() && !begins
         ? new Member(
-            key, config, checks, newNanos, sinceNanos, nowNanos, 1, unusable, probation, use)
+            key,
+            config,
+            checks,
+            newNanos,
+            sinceNanos,
+            nowNanos,
+            1,
+            unusable,
+            probation,
+            use,
+            reported)
         : this;
   }
 
@@ -86,7 +98,17 @@ record Member(
     return now == tenths
         ? this
         : new Member(
-            key, config, checks, newNanos, sinceNanos, risenNanos, now, unusable, probation, use);
+            key,
+            config,
+            checks,
+            newNanos,
+            sinceNanos,
+            risenNanos,
+            now,
+            unusable,
+            probation,
+            use,
+            reported);
   }
 
   /** With the result of {@link NodeChoice}. */
@@ -104,8 +126,34 @@ record Member(
                 tenths,
                 unusable,
                 probation,
+                next,
+                reported),
+            nowNanos);
+  }
+
+  /** With the result of {@link ReportedWeights}. */
+  Member reporting(@Nullable Reported next, long nowNanos) {
+    return Objects.equals(next, reported)
+        ? this
+        : stamped(
+            new Member(
+                key,
+                config,
+                checks,
+                newNanos,
+                sinceNanos,
+                risenNanos,
+                tenths,
+                unusable,
+                probation,
+                use,
                 next),
             nowNanos);
+  }
+
+  /** Whether it has drained itself. */
+  boolean withdrawn() {
+    return reported != null && reported.withdraws();
   }
 
   /** Whether a check has passed only because it tolerates a closed port. */
@@ -150,7 +198,7 @@ record Member(
         && !waiting()
         && config.admin() != AdminState.MAINTENANCE
         && checks.stream()
-            .anyMatch(c -> !c.decided() && !(c.checker() instanceof Checker.FileValue));
+            .anyMatch(c -> c.pending() && !(c.checker() instanceof Checker.FileValue));
   }
 
   /** Whether it is on {@link Probation}. */
@@ -226,16 +274,22 @@ record Member(
         && failed() == before.failed()
         && refuses() == before.refuses()
         && waiting() == before.waiting()
-        && effectiveWeight() == before.effectiveWeight()
+        && checkedWeight() == before.checkedWeight()
+        && Objects.equals(reported, before.reported)
         && tenths == before.tenths
         && Objects.equals(unusable, before.unusable);
+  }
+
+  /** The weight for new clients: {@link #checkedWeight}, as changed by its own report. */
+  int effectiveWeight() {
+    return reported == null ? checkedWeight() : reported.weight(checkedWeight());
   }
 
   /**
    * As in keepalived: configured + the sum of the checkers' differences, 0..2^31-1. 0 where an
    * operator wants no new connections, and on probation.
    */
-  int effectiveWeight() {
+  int checkedWeight() {
     if (use != Use.AS_CHECKED) {
       return use == Use.CHOSEN ? config.weight() : 0;
     }
@@ -244,8 +298,7 @@ record Member(
     }
     long weight = config.weight();
     for (Check c : checks) {
-      Said last = c.up() ? c.last() : null;
-      Integer dynamic = last == null ? null : last.dynamicWeight();
+      Integer dynamic = c.dynamicWeight();
       if (dynamic != null) {
         // A file's number adds to the weight; a script says what the weight shall be.
         weight += c.checker() instanceof Checker.FileValue ? dynamic : dynamic - config.weight();
@@ -283,7 +336,7 @@ record Member(
     if (someTurning && alive() && config.admin() == null) {
       return RealState.GOING_DOWN;
     }
-    if (alive() && config.admin() != null) {
+    if (alive() && (config.admin() != null || withdrawn())) {
       return config.admin() == AdminState.MAINTENANCE ? RealState.MAINTENANCE : RealState.DRAINING;
     }
     return decided && alive() ? RealState.UP : RealState.UNCHECKED;
@@ -319,7 +372,17 @@ record Member(
         ? this
         : stamped(
             new Member(
-                key, config, checks, newNanos, sinceNanos, risenNanos, tenths, why, probation, use),
+                key,
+                config,
+                checks,
+                newNanos,
+                sinceNanos,
+                risenNanos,
+                tenths,
+                why,
+                probation,
+                use,
+                reported),
             nowNanos);
   }
 
@@ -374,23 +437,10 @@ record Member(
     for (int i = 0; i < from.length; i++) {
       Checker checker = desired.checkers().get(i);
       Check old = from[i] < 0 ? null : checks.get(from[i]);
-      if (old != null && (old.decided() || old.checker().equals(checker))) {
+      if (old != null && (!old.pending() || old.checker().equals(checker))) {
         Said last = old.last();
-        boolean dynamic = checker.movesWeight();
-        next.add(
-            new Check(
-                checker,
-                old.held(),
-                last == null
-                    ? null
-                    : new Said(
-                        last.decided(),
-                        last.up(),
-                        last.turning(),
-                        dynamic ? last.dynamicWeight() : null,
-                        last.evidence(),
-                        last.refusing()),
-                old.verifiedNanos()));
+        Said kept = last == null ? null : last.keptFor(old.checker(), checker);
+        next.add(new Check(checker, old.held(), kept, old.verifiedNanos()));
       } else {
         // After maintenance nobody knows how the server is.
         next.add(new Check(checker, returns || (checker.pace().alpha() && hold)));
@@ -407,7 +457,7 @@ record Member(
     boolean waits =
         open != null
             && server.admin() == null
-            && next.stream().anyMatch(c -> !c.decided() || c.unverifiedSince(open.sinceNanos()));
+            && next.stream().anyMatch(c -> c.pending() || c.unverifiedSince(open.sinceNanos()));
     return stamped(
         new Member(
             key,
@@ -419,7 +469,8 @@ record Member(
             tenths,
             unusable,
             waits ? open : null,
-            use),
+            use,
+            reported),
         nowNanos);
   }
 
@@ -436,6 +487,7 @@ record Member(
             next.tenths,
             next.unusable,
             next.probation,
-            next.use);
+            next.use,
+            next.reported);
   }
 }

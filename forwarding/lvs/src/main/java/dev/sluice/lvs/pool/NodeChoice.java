@@ -56,7 +56,11 @@ final class NodeChoice {
       if (after.effectiveWeight() != before.effectiveWeight()) {
         events.add(
             new PoolEvent.WeightChanged(
-                config.key(), after.key(), before.effectiveWeight(), after.effectiveWeight()));
+                config.key(),
+                after.key(),
+                before.effectiveWeight(),
+                after.effectiveWeight(),
+                null));
       }
       next.add(after);
     }

@@ -41,7 +41,7 @@ public record OwnServers(int serving, int all, boolean quorate, boolean borrows,
     int lenders = 0;
     long lent = 0;
     for (Member m : members) {
-      int its = m.alive() ? m.effectiveWeight() : 0;
+      int its = m.alive() && !m.withdrawn() ? m.checkedWeight() : 0;
       if (tiers.owns(m.key().address())) {
         all++;
         serving += its > 0 ? 1 : 0;

@@ -22,8 +22,13 @@ public sealed interface PoolEvent {
   record RealDown(VirtualServer.Key service, RealKey real, String cause, @Nullable Script script)
       implements PoolEvent {}
 
-  /** A script changed a real server's weight. */
-  record WeightChanged(VirtualServer.Key service, RealKey real, int before, int after)
+  /**
+   * A real server's weight has changed.
+   *
+   * @param cause the server's report; null: a script or a file has changed it
+   */
+  record WeightChanged(
+      VirtualServer.Key service, RealKey real, int before, int after, @Nullable String cause)
       implements PoolEvent {
     @Override
     public @Nullable Script script() {

@@ -1,6 +1,7 @@
 package dev.sluice.lvs.pool;
 
 import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.check.WeightReport;
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Diagnosis;
@@ -34,6 +35,7 @@ public sealed interface PoolInput {
    *     Long#MIN_VALUE}: there was none
    * @param returnedNanos when this director last returned: an earlier check takes no server out
    * @param refusing it is down, and the checked port is closed while the machine answers
+   * @param report what the server has said of its weight
    */
   record Verdict(
       ServiceTable.RealKey real,
@@ -46,7 +48,8 @@ public sealed interface PoolInput {
       String evidence,
       long verifiedNanos,
       long returnedNanos,
-      boolean refusing)
+      boolean refusing,
+      WeightReport report)
       implements PoolInput {}
 
   /**

@@ -35,7 +35,9 @@ public record PoolStatus(
    * A configured real server, alive or not.
    *
    * @param weight in the table now; 0 also when it is not in the table
-   * @param effectiveWeight configured, as changed by scripts
+   * @param effectiveWeight configured, as changed by scripts and by its own report
+   * @param checkedWeight the same without its report: what it adds to the quorum while it is alive
+   * @param weightSource where the effective weight comes from, in words; null: the configuration
    * @param inTable whether the plane has it
    * @param evidence of the checker that decides, in words; empty: nothing known
    * @param unusable why no packet can reach it, whatever its checks say; null: they can
@@ -48,6 +50,8 @@ public record PoolStatus(
       boolean alive,
       int weight,
       int effectiveWeight,
+      int checkedWeight,
+      @Nullable String weightSource,
       int configuredWeight,
       ForwardingMethod method,
       boolean inTable,

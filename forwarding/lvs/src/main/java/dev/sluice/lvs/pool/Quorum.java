@@ -137,11 +137,11 @@ record Quorum(
     return begins;
   }
 
-  /** The sum that is compared with the quorum. */
+  /** The sum that is compared with the quorum; what servers report is no part of it. */
   static long aliveWeight(List<Member> members) {
     long sum = 0;
     for (Member m : members) {
-      sum += m.alive() ? m.effectiveWeight() : 0;
+      sum += m.alive() ? m.checkedWeight() : 0;
     }
     return sum;
   }

@@ -12,7 +12,7 @@ public enum RealState {
   GOING_UP("going_up"),
   /** No verdict yet, or nothing checks it. */
   UNCHECKED("unchecked"),
-  /** Alive, and without new connections: an operator drains it. */
+  /** Alive, and without new connections: an operator drains it, or it has drained itself. */
   DRAINING("draining"),
   /** An operator works on it: nothing checks it, and it gets no new connections. */
   MAINTENANCE("maintenance");

@@ -46,6 +46,7 @@ import org.jspecify.annotations.Nullable;
  *   fail_open     fewer alive than its first number, each other one seen failed: FailOpenBegan,
  *                 all servers are in the table; as many as its second one: FailOpenEnded
  *   advisory      such checks leave one server alive: {@link LastServer}
+ *   reports       of agents and headers set weights, and leave a server: {@link ReportedWeights}
  *   site          fewer own servers than borrow_below: BorrowingBegan, those of other sites have
  *                 their weights; else BorrowingEnded, they have weight 0
  *   Reconfigured  removed servers that were alive: RealDown; kept servers keep their verdicts;
@@ -207,7 +208,7 @@ public final class ServicePool {
     Set<RealKey> serving = serving();
     return members.stream()
         .filter(m -> serving.contains(m.key()))
-        .anyMatch(m -> m.checks().stream().allMatch(c -> c.decided() && c.up()));
+        .anyMatch(m -> m.checks().stream().allMatch(c -> !c.pending() && c.up()));
   }
 
   /** The servers that are alive only because their first checks have no verdict yet. */
@@ -218,6 +219,11 @@ public final class ServicePool {
   /** The servers that keep their connections, and get no new ones until a check has passed. */
   public Set<RealKey> waiting() {
     return members.stream().filter(Member::waiting).map(Member::key).collect(Collectors.toSet());
+  }
+
+  /** The servers that have drained themselves. */
+  public Set<RealKey> withdrawn() {
+    return members.stream().filter(Member::withdrawn).map(Member::key).collect(Collectors.toSet());
   }
 
   /** The servers that are down, and that only {@code lost_server graceful} keeps in the table. */
@@ -247,11 +253,15 @@ public final class ServicePool {
   /** The servers that stay in the table whatever their checks say, and whether those pass. */
   public Map<RealKey, Boolean> kept() {
     return members.stream()
-        .filter(m -> m.waiting() || m.config().admin() != null || m.use() == NodeChoice.Use.AVOIDED)
+        .filter(m ->
+            m.waiting()
+                || m.withdrawn()
+                || m.config().admin() != null
+                || m.use() == NodeChoice.Use.AVOIDED)
         .collect(
             Collectors.toMap(
                 Member::key,
-                m -> m.alive() && (!m.waiting() || m.checks().stream().allMatch(Check::decided)),
+                m -> m.alive() && (!m.waiting() || m.checks().stream().noneMatch(Check::pending)),
                 Boolean::logicalAnd));
   }
 
@@ -334,6 +344,8 @@ public final class ServicePool {
               m.alive(),
               entry == null ? 0 : entry.weight(),
               m.effectiveWeight(),
+              m.checkedWeight(),
+              ReportedWeights.source(m),
               m.config().weight(),
               m.config().forwarding().method(),
               entry != null,
@@ -415,13 +427,15 @@ public final class ServicePool {
       if (before.effectiveWeight() != after.effectiveWeight() && !before.waiting()) {
         events.add(
             new PoolEvent.WeightChanged(
-                key(), after.key(), before.effectiveWeight(), after.effectiveWeight()));
+                key(), after.key(), before.effectiveWeight(), after.effectiveWeight(), null));
       }
       if (!started) {
         return new Step(new ServicePool(config, next, quorum, false, false, sinceNanos), events);
       }
       Step step = settle(config, next, events, false, nowNanos);
-      if (before.isSameToClients(after) && quorum.equals(step.pool.quorum) && events.isEmpty()) {
+      boolean same =
+          before.isSameToClients(after) && before.isSameToClients(step.pool.members.get(i));
+      if (same && quorum.equals(step.pool.quorum) && events.isEmpty()) {
         step.pool.desired = desired;
       }
       return step;
@@ -505,7 +519,9 @@ public final class ServicePool {
       List<PoolEvent> events,
       boolean initial,
       long nowNanos) {
-    List<Member> next = NodeChoice.apply(now, spare(checked, events, nowNanos), events, nowNanos);
+    List<Member> weighed =
+        ReportedWeights.apply(now, spare(checked, events, nowNanos), events, nowNanos);
+    List<Member> next = NodeChoice.apply(now, weighed, events, nowNanos);
     Quorum settled = quorum.settle(now, next, initial, events);
     var pool = new ServicePool(now, next, settled, true, false, sinceNanos);
     if (pool.state() != state() || !started) {

@@ -116,6 +116,7 @@ class NodeChoiceTest extends PoolFixture {
               List.of(),
               r.notification(),
               node.endsWith("drained") ? AdminState.DRAIN : null,
+              null,
               null));
     }
     pool = ServicePool.of(setup.service().with(servers), now);

@@ -24,6 +24,13 @@ abstract class PoolFixture {
   private static final Script UP = new Script(List.of("up"), null);
   private static final Script DOWN = new Script(List.of("down"), null);
 
+  /** All servers may have the same one, as a pool never connects. */
+  static final Checker AGENT =
+      new Checker.Agent(
+          new Checker.Connection(ip("10.0.0.8"), 5555, null, 0, null, 0, Duration.ZERO),
+          null,
+          new Checker.Pace(Duration.ofSeconds(1), 0, Duration.ZERO, Duration.ZERO, false));
+
   final Setup setup = new Setup();
   ServicePool pool = ServicePool.of(setup.service(), 0);
   long now;
@@ -40,6 +47,7 @@ abstract class PoolFixture {
     boolean alpha;
     int[] weights = {1, 1, 1};
     int checkers = 1;
+    boolean agents;
     @Nullable PoolPolicy policy;
 
     VirtualServer service() {
@@ -49,6 +57,9 @@ abstract class PoolFixture {
         var checks = new ArrayList<Checker>();
         for (int c = 0; c < checkers; c++) {
           checks.add(checker(c, alpha));
+        }
+        if (agents) {
+          checks.add(AGENT);
         }
         reals.add(
             new RealServer(

@@ -1,6 +1,7 @@
 package dev.sluice.lvs.pool;
 
 import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.check.WeightReport;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.util.Set;
@@ -37,6 +38,7 @@ final class SampleInputs {
         evidence,
         verified,
         Check.NEVER,
-        false);
+        false,
+        WeightReport.NONE);
   }
 }

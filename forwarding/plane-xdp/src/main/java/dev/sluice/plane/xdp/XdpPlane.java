@@ -13,6 +13,7 @@ import dev.sluice.linux.netlink.RouteMonitor;
 import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.linux.netlink.XfrmPolicies;
 import dev.sluice.linux.socket.TcpProbe;
+import dev.sluice.lvs.LoggedConnection;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.PlaneException;
@@ -32,6 +33,7 @@ import dev.sluice.plane.xdp.connection.EvictionWatch;
 import dev.sluice.plane.xdp.flood.FloodMonitor;
 import dev.sluice.plane.xdp.flood.SynProxies;
 import dev.sluice.plane.xdp.flood.SynProxySwitch;
+import dev.sluice.plane.xdp.inspect.LogRing;
 import dev.sluice.plane.xdp.inspect.Redispatches;
 import dev.sluice.plane.xdp.inspect.ServerQuestion;
 import dev.sluice.plane.xdp.inspect.TableReader;
@@ -116,6 +118,7 @@ public final class XdpPlane implements Plane {
   private final SharedConnections shared;
   private final Recorder recorder;
   private final Tracer tracer;
+  private final LogRing log;
   private final Redispatches redispatches;
   private final ServerQuestion question;
   private final PlaneClock clock;
@@ -178,6 +181,7 @@ public final class XdpPlane implements Plane {
     synProxySwitch = new SynProxySwitch(new ServiceRecords(maps.services, maps.serviceLimit()));
     recorder = new Recorder(maps, devices);
     tracer = new Tracer(maps, tables::trace);
+    log = new LogRing(maps, pins.fs(), pins.path());
     redispatches =
         new Redispatches(
             maps, readings, place -> synProxies.retry(place, clock.now(), clock.perSecond()));
@@ -332,9 +336,10 @@ public final class XdpPlane implements Plane {
     maps.programs().needLike(before.maps.programs());
   }
 
-  /** Takes the moves that a replaced plane has not reported, once it forwards no more. */
-  public void takeMovesOf(XdpPlane before) {
+  /** Takes the counts that a replaced plane has not reported, once it forwards no more. */
+  public void takeCountsOf(XdpPlane before) {
     redispatches.takeOver(before.redispatches);
+    log.takeOver(before.log);
   }
 
   /** Changes settings, which apply from the next packet on. */
@@ -435,6 +440,7 @@ public final class XdpPlane implements Plane {
     try {
       ApplyResult result = write(desired);
       migration.enter(tables);
+      log.pin();
       try {
         if (devices != null) {
           devices.attach(tables.servesHere());
@@ -463,11 +469,11 @@ public final class XdpPlane implements Plane {
             : desired.services().stream().filter(s -> UnsupportedServices.of(s).isEmpty()).toList();
     carried = synProxies.possible(carried);
     redispatches.prepare(carried);
+    log.prepare(carried);
     if (maps.hasFullNat() && carried.stream().anyMatch(ServiceTables::hasFullNat)) {
       maps.programs().needFullNat();
     }
-    ServiceTable table =
-        carried.equals(desired.services()) ? desired : new ServiceTable(carried, desired.rules());
+    ServiceTable table = carried.equals(desired.services()) ? desired : desired.with(carried);
     return tables.apply(table, clock.now());
   }
 
@@ -677,6 +683,16 @@ public final class XdpPlane implements Plane {
   }
 
   @Override
+  public List<LoggedConnection> takeLoggedConnections(int most) {
+    return log.take(most);
+  }
+
+  @Override
+  public long takeLogOverflow() {
+    return log.takeOverflow();
+  }
+
+  @Override
   public ServerChoice choice(ServerChoice.Packet packet) {
     try {
       return question.ask(packet, readings, readingClock());
@@ -824,6 +840,7 @@ public final class XdpPlane implements Plane {
     sweep.close();
     migration.close();
     recorder.close();
+    log.close();
     if (devices != null) {
       devices.close();
     }

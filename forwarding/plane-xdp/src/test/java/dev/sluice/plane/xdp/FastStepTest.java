@@ -65,17 +65,15 @@ class FastStepTest {
       boolean nat = method == ForwardingMethod.NAT;
       var features =
           new Features(
-              false,
-              null,
-              timeouts,
-              lostServer,
-              Access.EVERYBODY,
-              0,
-              Features.NONE.synProxy(),
-              Force.ALWAYS,
-              method != ForwardingMethod.TUN,
-              false,
-              false);
+                  false,
+                  null,
+                  timeouts,
+                  lostServer,
+                  Access.EVERYBODY,
+                  0,
+                  Features.NONE.synProxy(),
+                  Force.ALWAYS)
+              .withRedispatch(method != ForwardingMethod.TUN);
       var key = new RealKey(Rig.ip(server), 80);
       var local =
           method == ForwardingMethod.FULLNAT

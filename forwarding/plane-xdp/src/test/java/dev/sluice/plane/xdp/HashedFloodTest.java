@@ -16,6 +16,7 @@ import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.layout.Verdict;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -190,6 +191,20 @@ class HashedFloodTest {
         moved += send(rig, Hook.XDP, client.flags(Frame.ACK)) == server[i] ? 0 : 1;
       }
       assertThat(moved).isLessThan(CLIENTS / 100);
+    }
+  }
+
+  @Test
+  void aBlockedClientIsNotHashed() {
+    var service = new ServiceTable.Service(Rig.WEB, "mh", Rig.reals(1, 1));
+    var blocked = new ServiceTable.Prefix(Rig.ip("172.16.0.0"), 12);
+    try (Rig rig = Rig.open()) {
+      rig.apply(
+          new ServiceTable(
+              List.of(service), List.of(), new ServiceTable.Blocked(List.of(blocked), Map.of())));
+      flood(rig, Hook.XDP);
+      assertThat(rig.verdict(Verdict.HASHED)).isPositive();
+      assertThat(rig.send(Hook.XDP, anywhere(1).flags(Frame.SYN)).dropped(Hook.XDP)).isTrue();
     }
   }
 

@@ -126,6 +126,7 @@ final class LoadedPrograms implements AutoCloseable {
       case PERCPU_ARRAY -> arrayEraser(map, map.perCpuBytes());
       case HASH, LRU_HASH, LPM_TRIE -> () -> removeKeys(map);
       case PROG_ARRAY -> () -> {}; // See removeStages.
+      case ARRAY_OF_MAPS -> () -> {}; // A plane that logs enters its own ring.
       case RINGBUF -> () -> {}; // A new plane discards what is there.
     };
   }

@@ -120,6 +120,7 @@ class LoadedProgramsTest {
     maps.values()
         .removeIf(map ->
             map.info().type() == MapType.PROG_ARRAY.number()
+                || map.info().type() == MapType.ARRAY_OF_MAPS.number()
                 || map.info().type() == MapType.RINGBUF.number()
                 || (map.info().flags() & LoadedPrograms.CONSTANT) != 0);
     return maps;

@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 public enum DropVerdict {
   DENIED(Harmless.CONFIGURED),
   GUARDED(Harmless.CONFIGURED),
+  LIMITED(Harmless.CONFIGURED),
+  BLOCKED(Harmless.CONFIGURED),
   DEFENDED(Harmless.CONFIGURED),
   NO_CALL(Harmless.CONFIGURED),
 
@@ -89,7 +91,7 @@ public enum DropVerdict {
 
   /** Why drops are no problem, however many there are. */
   public enum Harmless implements Judgement {
-    /** The configuration asks for them. */
+    /** The configuration or an operator asks for them. */
     CONFIGURED,
     /** They belong to normal operation, and cost no client its connection. */
     ROUTINE

@@ -255,7 +255,7 @@ public final class EventRecord {
       case PoolEvent.RealDown e ->
           new About(e.real().toString(), e.service(), null, DOWN, e.cause());
       case PoolEvent.WeightChanged e ->
-          new About(e.real().toString(), e.service(), e.before(), e.after(), null);
+          new About(e.real().toString(), e.service(), e.before(), e.after(), e.cause());
       case PoolEvent.QuorumGained e -> new About(null, e.service(), null, UP, null);
       case PoolEvent.QuorumLost e -> new About(null, e.service(), null, DOWN, e.cause());
       case PoolEvent.SorryServerIn e ->

@@ -381,7 +381,8 @@ public final class LogText {
                   + " "
                   + e.before()
                   + " -> "
-                  + e.after());
+                  + e.after()
+                  + (e.cause() == null ? "" : ": " + e.cause()));
       case PoolEvent.QuorumGained e ->
           say(
               Level.INFO,

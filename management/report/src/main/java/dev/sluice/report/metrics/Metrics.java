@@ -103,6 +103,7 @@ public final class Metrics {
     gauge("start_time_seconds", "Start time of the daemon, in seconds since the epoch.")
         .add(Instant.parse(r.startedAt()).toEpochMilli() / 1e3);
     gauge("config_generation", "Configurations accepted since the start.").add(r.generation());
+    gauge("blocks", "Blocks of clients; 'sluice get blocks' lists them.").add(r.blockCount());
     gauge("warnings", "Number of problems of any severity; 'sluice status' lists them.")
         .add(r.problems().size());
     problems(r.problems());

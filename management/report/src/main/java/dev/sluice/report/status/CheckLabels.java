@@ -10,17 +10,7 @@ public final class CheckLabels {
 
   /** As it stands in the configuration: {@code TCP_CHECK}. */
   public static String keyword(Checker checker) {
-    return switch (checker) {
-      case Checker.Tcp _ -> "TCP_CHECK";
-      case Checker.Http http -> http.tls() == null ? "HTTP_GET" : "SSL_GET";
-      case Checker.Misc _ -> "MISC_CHECK";
-      case Checker.Smtp _ -> "SMTP_CHECK";
-      case Checker.Dns _ -> "DNS_CHECK";
-      case Checker.Udp _ -> "UDP_CHECK";
-      case Checker.Ping _ -> "PING_CHECK";
-      case Checker.FileValue _ -> "FILE_CHECK";
-      case Checker.Greeting greeting -> greeting.application().keyword();
-    };
+    return checker.keyword();
   }
 
   static String text(Checker checker) {
@@ -38,6 +28,7 @@ public final class CheckLabels {
       case Checker.Dns dns -> endpoint(dns.connection()) + " " + dns.type() + " " + dns.name();
       case Checker.Udp udp -> endpoint(udp.connection());
       case Checker.Ping ping -> Addresses.text(ping.connection().address());
+      case Checker.Agent agent -> endpoint(agent.connection());
       case Checker.FileValue file -> file.file();
       case Checker.Greeting greeting -> endpoint(greeting.connection());
     };

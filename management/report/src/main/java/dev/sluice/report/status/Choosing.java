@@ -1,8 +1,12 @@
 package dev.sluice.report.status;
 
+import dev.sluice.api.override.ClientBlock;
 import dev.sluice.api.trace.WhichQuestion;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.DirectorView;
+import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.ServerChoice;
@@ -20,12 +24,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param service that the packet is for, whether or not it is in force here; null: there is none
  * @param beside the services at the packet's address, where none is for it
+ * @param block that covers the client there; null: none does
  */
 public record Choosing(
     ServerChoice.Packet packet,
     ServerChoice choice,
     ServiceTable.@Nullable Service service,
-    List<VirtualServer.Key> beside) {
+    List<VirtualServer.Key> beside,
+    @Nullable ClientBlock block) {
   /**
    * Asks the plane; on the core thread.
    *
@@ -59,7 +65,17 @@ public record Choosing(
             : table.stream()
                 .map(ServiceTable.Service::key)
                 .filter(k -> k.mark() == 0 && k.address().equals(packet.destination()))
-                .toList());
+                .toList(),
+        service == null ? null : block(services.view(), packet.client(), service.key()));
+  }
+
+  private static @Nullable ClientBlock block(
+      DirectorView view, InetAddress client, VirtualServer.Key service) {
+    return view.overrides()
+        .blocks()
+        .covering(
+            new Net(client, Addresses.width(client)),
+            pool -> view.plan().members(pool).contains(service));
   }
 
   private static ServerChoice.Packet packet(

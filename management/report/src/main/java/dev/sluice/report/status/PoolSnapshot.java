@@ -87,7 +87,8 @@ record PoolSnapshot(
               config.realServers().get(i).name(),
               place.drain,
               place.silent ? StatusReport.Real.SILENT : place.paused,
-              config.limits().redispatch() ? place.redispatched : null));
+              config.limits().redispatch() ? place.redispatched : null,
+              real.weightSource()));
     }
     return new ServiceSnapshot(
         service,

@@ -77,7 +77,8 @@ final class ServiceReports {
         r.name(),
         r.drain(),
         r.paused(),
-        r.redispatched());
+        r.redispatched(),
+        r.weightSource());
   }
 
   private StatusReport.@Nullable Check decisive(ServiceSnapshot.Real r) {
@@ -92,9 +93,10 @@ final class ServiceReports {
           unusable.remedy().isEmpty() ? null : unusable.remedy());
     }
     String session = r.session();
-    return r.checks().isEmpty() && session != null
+    StatusReport.Check check = check(r.checks());
+    return check == null && session != null
         ? new StatusReport.Check("BFD_CHECK", true, session, 0, since(r))
-        : check(r.checks());
+        : check;
   }
 
   private @Nullable String since(ServiceSnapshot.Real r) {
@@ -102,9 +104,9 @@ final class ServiceReports {
     return nanos == null ? null : times.iso(nanos);
   }
 
-  /** The check that decides among several: one that is down, else the first. */
+  /** The check that decides among several: one that is down, else the first. Agents come last. */
   private StatusReport.@Nullable Check check(List<CheckSnapshot> of) {
-    if (of.isEmpty()) {
+    if (of.isEmpty() || of.getFirst().last().checker().isAgent()) {
       return null;
     }
     CheckSnapshot decisive = of.getFirst();

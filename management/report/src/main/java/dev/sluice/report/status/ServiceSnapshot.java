@@ -67,6 +67,7 @@ public record ServiceSnapshot(
    * @param name null: it has none
    * @param paused why; null: it is not
    * @param redispatched null: the service has no redispatch
+   * @param weightSource where its weight comes from; null: from the configuration
    */
   public record Real(
       RealKey place,
@@ -83,7 +84,8 @@ public record ServiceSnapshot(
       @Nullable String name,
       @Nullable ServerDrain drain,
       @Nullable String paused,
-      @Nullable Long redispatched) {}
+      @Nullable Long redispatched,
+      @Nullable String weightSource) {}
 
   /** The virtual address, or {@code fwmark 7}. */
   public String vip() {

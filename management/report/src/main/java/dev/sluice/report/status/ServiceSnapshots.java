@@ -402,6 +402,7 @@ public final class ServiceSnapshots {
               null,
               null,
               null,
+              null,
               null));
     }
     return new ServiceSnapshot(

@@ -147,7 +147,8 @@ public final class StatusReports {
         kubernetes == null ? null : kubernetes.report(),
         StatusReport.flappingOf(problems),
         problems,
-        services.view().revisions().own().number());
+        services.view().revisions().own().number(),
+        services.view().overrides().blocks().size());
   }
 
   /** The problems of {@link #report}, without the cost of the rest; the same threads apply. */

@@ -198,6 +198,10 @@ public final class WhichAnswers {
               + " until the entry expires";
       case "unresolved" -> "it is selected, but there is no route to it; remedy: sluice doctor";
       case "denied" -> "the service's 'allow' and 'deny' lists block this client";
+      case "blocked" ->
+          asked.block() == null ? "this client is blocked" : asked.block().withRemedy();
+      case "limited" ->
+          "the client has reached max_new_connections_per_client; its next attempt may succeed";
       case "guarded" ->
           "the service has reached max_new_connections for this second; the client's"
               + " next attempt may succeed";

@@ -39,7 +39,8 @@ class KubernetesReportsTest {
             List.of(),
             List.of(),
             Duration.ofSeconds(2),
-            10256);
+            10256,
+            null);
     var plan =
         new ClusterPlan(
             new Scope(settings, Set.of(), null, HostNetwork.UNKNOWN, null),

@@ -41,7 +41,8 @@ class WhichAnswersTest {
     var packet =
         new ServerChoice.Packet(InetAddress.ofLiteral("198.51.100.7"), 0, VIP, 80, Protocol.TCP, 0);
     var other = new VirtualServer.Key(VIP, 443, Protocol.TCP);
-    return new Choosing(packet, choice, service, service == null ? List.of(other) : List.of());
+    return new Choosing(
+        packet, choice, service, service == null ? List.of(other) : List.of(), null);
   }
 
   private static Choosing served(String scheduler, Reason reason) {

@@ -51,6 +51,7 @@ record ServiceRow(State state, int place) {
       case Checker.Dns dns -> dns.connection().timeout();
       case Checker.Udp udp -> udp.connection().timeout();
       case Checker.Ping ping -> ping.connection().timeout();
+      case Checker.Agent agent -> agent.connection().timeout();
       case Checker.Misc misc -> misc.timeout();
       case Checker.FileValue _ -> Duration.ZERO;
     };

@@ -9,13 +9,9 @@ import dev.sluice.bench.rig.Table;
 import dev.sluice.bench.rig.Usage;
 import dev.sluice.lab.Director;
 import dev.sluice.lab.Json;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.OptionalDouble;
 
 /**
@@ -38,27 +34,10 @@ public final class SyncLoadBench {
   /** CPU time in microseconds. The core thread enters the connections that a director receives. */
   private record Cpu(double sync, double core, double all) {
     static Cpu of(Director director) {
-      Path tasks = Path.of("/proc/" + director.process().pid() + "/task");
       return new Cpu(
-          micros(tasks, "sluice-sync"),
-          micros(tasks, "sluice-core"),
+          Usage.ofThreads(director.process(), "sluice-sync").seconds() * 1e6,
+          Usage.ofThreads(director.process(), "sluice-core").seconds() * 1e6,
           Usage.of(director.process()).seconds() * 1e6);
-    }
-
-    private static double micros(Path tasks, String prefix) {
-      double sum = 0;
-      for (String task : Objects.requireNonNull(tasks.toFile().list(), "the daemon has ended")) {
-        try {
-          if (Files.readString(tasks.resolve(task, "comm")).startsWith(prefix)) {
-            sum +=
-                Long.parseLong(Files.readString(tasks.resolve(task, "schedstat")).split(" ", 2)[0])
-                    / 1e3;
-          }
-        } catch (IOException _) {
-          // The thread has ended.
-        }
-      }
-      return sum;
     }
   }
 

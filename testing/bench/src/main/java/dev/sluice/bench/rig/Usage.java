@@ -2,6 +2,7 @@ package dev.sluice.bench.rig;
 
 import dev.sluice.lab.LabProcess;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -38,14 +39,29 @@ public record Usage(double seconds) {
 
   private static double scheduled(long pid) {
     try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
-      return threads
-              .flatMap(thread -> lines(thread.resolve("schedstat")).stream())
-              .mapToLong(line -> Long.parseLong(line.substring(0, line.indexOf(' '))))
-              .sum()
-          / 1e9;
+      return seconds(threads);
     } catch (IOException _) {
       return 0;
     }
+  }
+
+  /** The usage of a program's living threads whose names begin like this. */
+  public static Usage ofThreads(LabProcess process, String prefix) {
+    try (Stream<Path> threads = Files.list(Path.of("/proc/" + process.pid() + "/task"))) {
+      return new Usage(
+          seconds(
+              threads.filter(t -> String.join("", lines(t.resolve("comm"))).startsWith(prefix))));
+    } catch (IOException e) {
+      throw new UncheckedIOException(process + " has ended", e);
+    }
+  }
+
+  private static double seconds(Stream<Path> threads) {
+    return threads
+            .flatMap(thread -> lines(thread.resolve("schedstat")).stream())
+            .mapToLong(line -> Long.parseLong(line.substring(0, line.indexOf(' '))))
+            .sum()
+        / 1e9;
   }
 
   /** The usage between the two. */

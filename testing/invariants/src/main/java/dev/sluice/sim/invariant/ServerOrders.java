@@ -29,7 +29,7 @@ final class ServerOrders extends Witness implements Watcher {
       return switch (change.operation()) {
         case DRAIN, MAINTENANCE, REMOVE -> true;
         case SET -> Objects.equals(change.weight(), 0);
-        case UNDRAIN, ADD, RESET -> false;
+        case UNDRAIN, ADD, RESET, BLOCK, UNBLOCK -> false;
       };
     }
 
@@ -115,7 +115,7 @@ final class ServerOrders extends Witness implements Watcher {
     }
     boolean everySite =
         switch (command.change.operation()) {
-          case DRAIN, MAINTENANCE, UNDRAIN -> true;
+          case DRAIN, MAINTENANCE, UNDRAIN, BLOCK, UNBLOCK -> true;
           case SET, ADD, REMOVE, RESET -> false;
         };
     if (!everySite && !layout.siteOf(director).equals(layout.siteOf(command.director))) {

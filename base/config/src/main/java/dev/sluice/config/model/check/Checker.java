@@ -3,6 +3,7 @@ package dev.sluice.config.model.check;
 import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.keyword.SetBy;
 import dev.sluice.config.model.script.Script;
+import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.BitSet;
@@ -28,6 +29,7 @@ public sealed interface Checker {
       case Ping _ -> "PING_CHECK";
       case FileValue _ -> "FILE_CHECK";
       case Misc _ -> "MISC_CHECK";
+      case Agent _ -> "AGENT_CHECK";
     };
   }
 
@@ -43,7 +45,8 @@ public sealed interface Checker {
               c.virtualHost(),
               c.version(),
               c.fastRecovery(),
-              c.urls());
+              c.urls(),
+              c.weightHeader());
       case Greeting c ->
           new Greeting(
               c.application(),
@@ -67,6 +70,7 @@ public sealed interface Checker {
               c.advisory(),
               c.pace());
       case Ping c -> new Ping(change.apply(c.connection()), c.pace());
+      case Agent c -> new Agent(change.apply(c.connection()), c.send(), c.pace());
       case FileValue _, Misc _ -> this;
     };
   }
@@ -76,6 +80,21 @@ public sealed interface Checker {
     return this instanceof FileValue
         || (this instanceof Misc misc && misc.dynamic())
         || toleratesClosedPort();
+  }
+
+  /** Whether it only brings a {@link WeightReport}, and says nothing about the server's health. */
+  default boolean isAgent() {
+    return this instanceof Agent;
+  }
+
+  /** Whom it asks for a {@link WeightReport}, in words; null: nobody. */
+  default @Nullable String reporter() {
+    if (this instanceof Agent agent) {
+      return keyword() + " " + Addresses.endpoint(agent.connection.address, agent.connection.port);
+    }
+    return this instanceof Http http && http.weightHeader != null
+        ? "the header " + http.weightHeader
+        : null;
   }
 
   /** Whether it accepts {@link Url#CLOSED_PORT}. */
@@ -96,6 +115,7 @@ public sealed interface Checker {
       case Tcp tcp -> tcp.connection;
       case Http http -> http.connection;
       case Greeting greeting -> greeting.connection;
+      case Agent agent -> agent.connection;
       case Smtp smtp -> smtp.hosts.size() == 1 ? smtp.hosts.getFirst() : null;
       case Dns _, Udp _, Ping _, FileValue _, Misc _ -> null;
     };
@@ -230,6 +250,7 @@ public sealed interface Checker {
    *
    * @param tls null: plain TCP
    * @param virtualHost null: the real server's address and port
+   * @param weightHeader the header of the answers that has a {@link WeightReport}; null: none
    */
   record Http(
       Connection connection,
@@ -238,10 +259,23 @@ public sealed interface Checker {
       @SetBy("virtualhost") @Nullable String virtualHost,
       @SetBy("http_protocol") HttpVersion version,
       boolean fastRecovery,
-      @SetBy("url") List<Url> urls)
+      @SetBy("url") List<Url> urls,
+      @Nullable String weightHeader)
       implements Checker {
     public Http {
       urls = List.copyOf(urls);
+    }
+
+    /** One without {@code weight_header}. */
+    public Http(
+        Connection connection,
+        Pace pace,
+        @Nullable Tls tls,
+        @Nullable String virtualHost,
+        HttpVersion version,
+        boolean fastRecovery,
+        List<Url> urls) {
+      this(connection, pace, tls, virtualHost, version, fastRecovery, urls, null);
     }
   }
 
@@ -437,6 +471,13 @@ public sealed interface Checker {
     /** On, for a server that may listen on the virtual address alone: DR and tunnels. */
     DIRECT
   }
+
+  /**
+   * {@code AGENT_CHECK}: an agent sends a {@link WeightReport} in HAProxy's words.
+   *
+   * @param send a line for the agent, without its end; null: none
+   */
+  record Agent(Connection connection, @Nullable String send, Pace pace) implements Checker {}
 
   /** {@code PING_CHECK}: an echo reply. The port means nothing. */
   record Ping(Connection connection, Pace pace) implements Checker {}

@@ -13,7 +13,8 @@ public final class CheckerPairing {
   /**
    * For each new checker the index of the old one whose state it takes over, or -1 when it starts
    * afresh. An equal definition comes first, wherever it stood; what is left pairs with the changed
-   * definition at the same place, then with one of the same kind.
+   * definition at the same place, then with one of the same kind. An agent has no verdict, so it
+   * never pairs with a health check.
    */
   public static int[] pair(List<Checker> before, List<Checker> after) {
     int[] from = new int[after.size()];
@@ -34,7 +35,7 @@ public final class CheckerPairing {
       }
     }
     for (int i = 0; i < from.length && i < taken.length; i++) {
-      if (from[i] < 0 && !taken[i]) {
+      if (from[i] < 0 && !taken[i] && before.get(i).isAgent() == after.get(i).isAgent()) {
         from[i] = i;
         taken[i] = true;
       }

@@ -3,7 +3,9 @@ package dev.sluice.config.model.forwarding;
 import dev.sluice.config.model.keyword.SetBy;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
+import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Time limits of a virtual server's connections, and limits for its clients.
@@ -15,9 +17,11 @@ import java.util.List;
  * @param allow only these clients are answered; empty: everybody
  * @param deny but not these; the longest prefix that fits decides
  * @param newConnections the most in a second, further ones are dropped; 0: no limit
+ * @param newConnectionsPerClient the same of one IPv4 address or IPv6 /64
  * @param synProxy whether clients answer the director before their server hears of them
  * @param drain which connections a drain waits for
  * @param redispatch whether failed handshakes go to another server, and trigger checks
+ * @param connectionLog gets a line for each new connection; null: none
  */
 public record ConnectionLimits(
     @SetBy("timeout_tcp") int tcpSeconds,
@@ -27,9 +31,11 @@ public record ConnectionLimits(
     List<Net> allow,
     List<Net> deny,
     @SetBy("max_new_connections") int newConnections,
+    @SetBy("max_new_connections_per_client") int newConnectionsPerClient,
     SynProxy synProxy,
     Drain drain,
-    boolean redispatch) {
+    boolean redispatch,
+    @Nullable Path connectionLog) {
   private static final ConnectionLimits NONE =
       new ConnectionLimits(
           0,
@@ -39,9 +45,11 @@ public record ConnectionLimits(
           List.of(),
           List.of(),
           0,
+          0,
           SynProxy.OFF,
           Drain.STANDARD,
-          false);
+          false,
+          null);
 
   public ConnectionLimits {
     allow = List.copyOf(allow);

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param podNetworks the only networks in which pods are used as servers
  * @param localAddresses of full NAT; empty: as for any service
  * @param nodeCheckPort of kube-proxy's {@code /healthz}; 0: it is not asked
+ * @param connectionLog of all Services; null: none
  */
 public record Kubernetes(
     Path kubeconfig,
@@ -33,7 +34,8 @@ public record Kubernetes(
     List<ConnectionLimits.Net> podNetworks,
     List<InetAddress> localAddresses,
     Duration delayLoop,
-    int nodeCheckPort) {
+    int nodeCheckPort,
+    @Nullable Path connectionLog) {
 
   public Kubernetes {
     pools = List.copyOf(pools);

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param alpha starts down until its first success
  * @param admin what an operator asked of it; null: nothing, as in every file
  * @param name for people, not part of its identity; null: it has none
+ * @param replacedWeight the weight that an operator's override has replaced; null: there is none
  */
 public record RealServer(
     InetAddress address,
@@ -29,7 +30,8 @@ public record RealServer(
     @SetBy("BFD_CHECK") List<BfdCheck> bfdChecks,
     ServerNotification notification,
     @Nullable AdminState admin,
-    @Nullable String name) {
+    @Nullable String name,
+    @SetBy("weight") @Nullable Integer replacedWeight) {
 
   public RealServer {
     checkers = List.copyOf(checkers);
@@ -60,20 +62,32 @@ public record RealServer(
         bfdChecks,
         notification,
         null,
+        null,
         null);
   }
 
   /** This server at another port. */
   RealServer at(int otherPort) {
-    return as(otherPort, weight);
+    return as(otherPort, weight, replacedWeight);
   }
 
   /** This server with another weight. */
   public RealServer with(int otherWeight) {
-    return as(port, otherWeight);
+    return as(port, otherWeight, replacedWeight);
   }
 
-  private RealServer as(int otherPort, int otherWeight) {
+  /** This server with an operator's weight, which also overrides what the server reports. */
+  public RealServer overridden(int otherWeight) {
+    boolean same = otherWeight == weight && checkers.stream().allMatch(c -> c.reporter() == null);
+    return same ? this : as(port, otherWeight, weight);
+  }
+
+  /** The checkers that decide whether it is up. */
+  public List<Checker> healthChecks() {
+    return checkers.stream().filter(c -> !c.isAgent()).toList();
+  }
+
+  private RealServer as(int otherPort, int otherWeight, @Nullable Integer replaced) {
     return new RealServer(
         address,
         otherPort,
@@ -86,7 +100,8 @@ public record RealServer(
         bfdChecks,
         notification,
         admin,
-        name);
+        name,
+        replaced);
   }
 
   /** This server with another name; null: with none. */
@@ -105,7 +120,8 @@ public record RealServer(
             bfdChecks,
             notification,
             admin,
-            otherName);
+            otherName,
+            replacedWeight);
   }
 
   /**
@@ -144,7 +160,8 @@ public record RealServer(
         checked ? bfdChecks : List.of(),
         notification,
         wanted,
-        name);
+        name,
+        replacedWeight);
   }
 
   /**

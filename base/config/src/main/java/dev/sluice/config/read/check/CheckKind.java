@@ -24,13 +24,21 @@ public enum CheckKind {
   LDAP(Checker.Application.LDAP, "Checks that an LDAP server accepts an anonymous bind."),
   MEMCACHED(Checker.Application.MEMCACHED, "Checks that memcached reports its version."),
   SSH(Checker.Application.SSH, "Checks that an SSH-2 server sends its banner."),
-  GRPC(Checker.Application.GRPC, "Checks that the gRPC health service reports SERVING.");
+  GRPC(Checker.Application.GRPC, "Checks that the gRPC health service reports SERVING."),
+  AGENT(
+      "AGENT_CHECK",
+      Reach.AGENT,
+      "Asks an agent for the server's weight, in HAProxy's protocol. It requires connect_port, and does not check the server's health.",
+      "sluice",
+      null);
 
   /** How a check learns the state of its server. This decides which shared keywords it has. */
   enum Reach {
     TCP,
     DATAGRAM,
     COMMAND,
+    /** It asks a program beside the server, and reaches no verdict. */
+    AGENT,
     /** It makes no tries, and follows another block. */
     TRACKER
   }
@@ -69,6 +77,11 @@ public enum CheckKind {
 
   /** Whether it sends packets to the server. */
   boolean connects() {
-    return reach == Reach.TCP || reach == Reach.DATAGRAM;
+    return reach == Reach.TCP || reach == Reach.DATAGRAM || reach == Reach.AGENT;
+  }
+
+  /** Whether it decides if the server is up. */
+  public boolean checksHealth() {
+    return reach != Reach.AGENT;
   }
 }

@@ -24,6 +24,11 @@ public final class CheckerBuilder extends BlockValues {
     return false;
   }
 
+  /** As {@link CheckKind#checksHealth}. */
+  public boolean checksHealth() {
+    return kind.checksHealth();
+  }
+
   void add(CheckerBuilder part) {
     if (parts == null) {
       parts = new ArrayList<>(1);

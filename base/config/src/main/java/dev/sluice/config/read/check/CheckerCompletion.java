@@ -27,6 +27,7 @@ import dev.sluice.linux.Suggestion;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -86,6 +87,8 @@ public final class CheckerCompletion {
         add(checkers, checker(c, target));
       }
     }
+    // Where one check stands for a server, as in SNMP, that is the first.
+    checkers.sort(Comparator.comparing(Checker::isAgent));
     return new Checkers(checkers, bfdChecks);
   }
 
@@ -114,6 +117,7 @@ public final class CheckerCompletion {
       case PING -> new Checker.Ping(connection(c, target), pace);
       case FILE -> file(c, pace);
       case MYSQL, POSTGRESQL, REDIS, LDAP, MEMCACHED, SSH, GRPC -> greeting(c, target, pace);
+      case AGENT -> agent(c, target);
       case BFD -> throw new IllegalArgumentException("a BFD_CHECK makes no tries");
     };
   }
@@ -129,8 +133,24 @@ public final class CheckerCompletion {
       c.reportMissing("url", context);
       return null;
     }
+    if (target.method() == null && c.has(HttpCheckKeywords.WEIGHT_HEADER)) {
+      diagnostics.warning(
+          c.at,
+          "weight-header",
+          "weight_header does not work here: a program on the director has no weight",
+          "the header changes nothing",
+          "leave it out");
+    }
     List<Checker.Url> urls = HttpCheckKeywords.urls(c, diagnostics);
     return HttpCheckKeywords.build(c, urls, connection(c, target), pace, certificate);
+  }
+
+  private @Nullable Checker agent(CheckerBuilder c, CheckTarget target) {
+    if (!c.has(CONNECT_PORT)) {
+      c.reportMissing(CONNECT_PORT.name(), context);
+      return null;
+    }
+    return AgentCheckKeywords.build(c, connection(c, target));
   }
 
   private List<Checker.Connection> hosts(CheckerBuilder c, CheckTarget target) {

@@ -35,7 +35,7 @@ public final class CheckerTables {
   public static <B extends Values> void ofProgram(
       Block<B> table, BiConsumer<B, CheckerBuilder> add) {
     TABLES.forEach((kind, rows) -> {
-      if (kind.connects()) {
+      if (kind.connects() && kind.checksHealth()) {
         row(table, kind, rows, add);
       }
     });
@@ -80,6 +80,7 @@ public final class CheckerTables {
       case PING -> Block.<Values>part();
       case FILE -> LocalCheckKeywords.FILE;
       case BFD -> LocalCheckKeywords.BFD;
+      case AGENT -> AgentCheckKeywords.ROWS;
       case MYSQL, POSTGRESQL, REDIS, LDAP, MEMCACHED, SSH, GRPC -> GreetingCheckKeywords.rows(kind);
     };
   }

@@ -6,6 +6,7 @@ import static dev.sluice.config.read.check.UrlKeywords.PATH;
 
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.check.ClientCertificate;
+import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.Context;
 import dev.sluice.config.table.Setting;
@@ -62,6 +63,18 @@ final class HttpCheckKeywords {
           .byDefault(false)
           .fromOutside()
           .meaning("After a failure, check all URLs immediately instead of one per round.");
+
+  static final Setting<String> WEIGHT_HEADER =
+      ROWS.value(
+              "weight_header",
+              Types.samples(Types.text("NAME"), List.of("X-Weight"), List.of("X-Weight:")),
+              HttpCheckKeywords::headerName)
+          .absentIsError()
+          .since("sluice")
+          .fromOutside()
+          .meaning(
+              "This header of a passing response sets the server's weight: a number, or the words"
+                  + " of an AGENT_CHECK.");
 
   private static final Setting<Boolean> TLS_COMPLIANT =
       SSL_ONLY
@@ -125,7 +138,21 @@ final class HttpCheckKeywords {
         c.find(VIRTUALHOST),
         c.get(HTTP_PROTOCOL),
         c.get(FAST_RECOVERY),
-        urls);
+        urls,
+        c.find(WEIGHT_HEADER));
+  }
+
+  /** A token of RFC 9110 section 5.6.2. */
+  private static @Nullable String headerName(Values c, String name, Args args) {
+    if (name.matches("[-!#$%&'*+.^_`|~0-9A-Za-z]+")) {
+      return name;
+    }
+    args.invalid(
+        args.words().get(1),
+        "not-a-name",
+        "'" + name + "' is not the name of a header",
+        "write it without a colon or spaces, such as X-Weight");
+    return null;
   }
 
   private static void closeUrl(CheckerBuilder check, CheckerBuilder url, Context context) {

@@ -143,6 +143,10 @@ public final class PaceKeywords {
   /** The rows of a check of this kind. */
   static Block<Values> ofCheck(CheckKind kind) {
     Block<Values> rows = Block.part();
+    if (!kind.checksHealth()) {
+      rows.again(DELAY_LOOP).standard(SERVICE);
+      return rows;
+    }
     boolean tries = kind.reach != CheckKind.Reach.TRACKER;
     if (tries) {
       Duration retryDelay = usualRetryDelay(kind);

@@ -32,6 +32,8 @@ public final class IpvsLint {
   private static final String NO_REDISPATCH =
       "no connection moves and no server is paused: clients fail until a regular check notices";
 
+  private static final String LOG_BY_FIREWALL = "a 'log' rule in the firewall's input chain";
+
   private final Diagnostics found = new Diagnostics();
 
   private IpvsLint() {}
@@ -104,6 +106,13 @@ public final class IpvsLint {
     if (cluster.scheduler().equals("maglev")) {
       unserved(at, "kubernetes has lb_algo maglev", "'lb_algo mh' on all directors");
     }
+    if (cluster.connectionLog() != null) {
+      ignored(
+          at,
+          "kubernetes has connection_log, which the kernel's IPVS does not support",
+          "the Services run without it",
+          LOG_BY_FIREWALL + OR_XDP);
+    }
   }
 
   private void unserved(VirtualServerBuilder b, String what, String remedy) {
@@ -133,6 +142,9 @@ public final class IpvsLint {
     if (limits.newConnections() > 0) {
       ignored(b, "max_new_connections", "a 'limit rate' in the firewall's input chain");
     }
+    if (limits.newConnectionsPerClient() > 0) {
+      ignored(b, "max_new_connections_per_client", "a meter in the firewall's input chain");
+    }
     if (limits.synProxy().wanted()) {
       ignored(b, "syn_proxy", "SYN cookies on the servers");
     }
@@ -144,6 +156,9 @@ public final class IpvsLint {
               + " has redispatch, which the kernel's IPVS does not support",
           NO_REDISPATCH,
           "'redispatch off' and a short delay_loop" + OR_XDP);
+    }
+    if (limits.connectionLog() != null) {
+      ignored(b, "connection_log", LOG_BY_FIREWALL);
     }
     PoolPolicy policy = server.pool().policy();
     if (policy != null && policy.passive() > 0) {

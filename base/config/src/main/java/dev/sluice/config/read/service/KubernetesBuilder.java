@@ -127,6 +127,13 @@ public final class KubernetesBuilder extends BlockValues {
           .meaning(
               "The port of kube-proxy's /healthz, checked with externalTrafficPolicy Cluster; 0: a node's Ready condition decides.");
 
+  private static final Setting<Path> CONNECTION_LOG =
+      TABLE
+          .value("connection_log", AbsoluteFile.CONNECTION_LOG)
+          .absentIsError()
+          .since("sluice")
+          .meaning("Gets a line of JSON for each new connection of any Service.");
+
   private static final String ANNOUNCE = "announce";
 
   public KubernetesBuilder(TextSpan at) {
@@ -222,7 +229,8 @@ public final class KubernetesBuilder extends BlockValues {
         concat(POD_NETWORK),
         concat(SOURCE_ADDRESS),
         get(CHECK_INTERVAL),
-        get(NODE_CHECK_PORT));
+        get(NODE_CHECK_PORT),
+        find(CONNECTION_LOG));
   }
 
   private static @Nullable Kubernetes leftOut(

@@ -8,6 +8,7 @@ import dev.sluice.config.table.Context;
 import dev.sluice.config.table.Setting;
 import dev.sluice.config.table.Types;
 import java.net.Inet4Address;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -61,9 +62,26 @@ final class LimitKeywords {
               "Maximum new connections per second; the excess is dropped, and those clients"
                   + " retry. Existing connections are not affected.");
 
+  private static final Setting<Integer> MAX_NEW_CONNECTIONS_PER_CLIENT =
+      ROWS.value("max_new_connections_per_client", Types.integer(1, 100_000))
+          .byDefault(0)
+          .standard("no limit")
+          .since("sluice")
+          .fromOutside()
+          .meaning(
+              "Maximum new connections per second from one IPv4 address or IPv6 /64, which may"
+                  + " also open as many at once. The excess is dropped, and does not count"
+                  + " towards max_new_connections.");
+
   static {
     ROWS.add(SynProxies.ROWS);
   }
+
+  private static final Setting<Path> CONNECTION_LOG =
+      ROWS.value("connection_log", AbsoluteFile.CONNECTION_LOG)
+          .absentIsError()
+          .since("sluice")
+          .meaning("Gets a line of JSON for each new connection. Services may share a file.");
 
   private static final Setting<Integer> DRAIN_IDLE =
       ROWS.value("drain_idle", Types.integer(1, 2_678_400))
@@ -126,9 +144,11 @@ final class LimitKeywords {
             lists.allow(),
             lists.deny(),
             b.get(MAX_NEW_CONNECTIONS),
+            b.get(MAX_NEW_CONNECTIONS_PER_CLIENT),
             synProxy,
             new ConnectionLimits.Drain(b.get(DRAIN_IDLE), b.get(DRAIN_UDP)),
-            PoolPolicyKeywords.redispatches(b, context.diagnostics()));
+            PoolPolicyKeywords.redispatches(b, context.diagnostics()),
+            b.find(CONNECTION_LOG));
     return limits.equals(ConnectionLimits.none()) ? ConnectionLimits.none() : limits;
   }
 

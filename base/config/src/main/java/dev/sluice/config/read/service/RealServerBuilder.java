@@ -18,7 +18,9 @@ final class RealServerBuilder extends BlockValues {
   /** Not null: the block stands for all servers from there. */
   ServerSource.@Nullable Origin origin;
 
-  /** Whether it has a check; the builders of its checks are let go once they are complete. */
+  /**
+   * Whether it has a health check; the builders of its checks are let go once they are complete.
+   */
   boolean checked;
 
   private @Nullable List<CheckerBuilder> checkers;
@@ -39,7 +41,7 @@ final class RealServerBuilder extends BlockValues {
       checkers = new ArrayList<>(1);
     }
     checkers.add(checker);
-    checked = true;
+    checked |= checker.checksHealth();
   }
 
   List<CheckerBuilder> checkers() {

@@ -139,6 +139,7 @@ final class RealServerKeywords {
             r.get(SERVER_SMTP_ALERT),
             r.find(SERVER_SNMP_NAME)),
         null,
-        r.find(SERVER_NAME));
+        r.find(SERVER_NAME),
+        null);
   }
 }

@@ -37,6 +37,7 @@ public final class ServiceLint {
   /** The keywords that ask for a check. */
   private static final Set<String> CHECKS =
       Arrays.stream(CheckKind.values())
+          .filter(CheckKind::checksHealth)
           .map(kind -> kind.keyword)
           .collect(Collectors.toUnmodifiableSet());
 
@@ -118,9 +119,9 @@ public final class ServiceLint {
 
   /** A file that keepalived could run gets no remark on its plain UDP_CHECK. */
   private boolean passesInSilence(RealServer real) {
-    return !real.checkers().isEmpty()
+    return !real.healthChecks().isEmpty()
         && real.bfdChecks().isEmpty()
-        && real.checkers().stream()
+        && real.healthChecks().stream()
             .allMatch(c ->
                 c instanceof Checker.Udp udp
                     && (udp.isAdvisory() || config.cluster != null)

@@ -54,7 +54,7 @@ public final class SiteBuilder extends BlockValues {
 
   private static final Setting<Path> HEALTH_FILE =
       TABLE
-          .value("health_file", new HealthFile())
+          .value("health_file", new AbsoluteFile("health_file", "/run/sluice-health"))
           .absentIsError()
           .since("sluice")
           .meaning("Gets a line for each address, UP or DOWN, as gdnsd's extfile reads it.");
@@ -104,38 +104,6 @@ public final class SiteBuilder extends BlockValues {
     @Override
     public List<String> refused() {
       return List.of("0", "101%", "x");
-    }
-  }
-
-  /** An absolute path: a daemon's working directory is none that a name server knows. */
-  private static final class HealthFile implements ValueType<Path> {
-    @Override
-    public String syntax() {
-      return "FILE";
-    }
-
-    @Override
-    public @Nullable Path read(Args args) {
-      Word word = args.require("a file");
-      if (word != null && !word.text().matches("/\\P{Cc}*[^/\\p{Cc}]")) {
-        args.invalid(
-            word,
-            "health-file",
-            "'" + word.text() + "' is not an absolute path of a file",
-            "health_file /run/sluice-health");
-        return null;
-      }
-      return word == null ? null : Path.of(word.text());
-    }
-
-    @Override
-    public List<String> accepted() {
-      return List.of("/run/sluice-health");
-    }
-
-    @Override
-    public List<String> refused() {
-      return List.of("health", "/run/");
     }
   }
 }

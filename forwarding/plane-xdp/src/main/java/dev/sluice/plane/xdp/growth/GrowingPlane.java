@@ -2,6 +2,7 @@ package dev.sluice.plane.xdp.growth;
 
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.lvs.LoggedConnection;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.PlaneException;
@@ -35,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  *   loading -> idle      the larger plane forwards, or there is no memory for it
  * </pre>
  *
- * Owned by one thread, but for {@link #awaitConnections} and pages of connections. Programs are
- * loaded and connections are copied on other threads.
+ * Owned by one thread, but for {@link #awaitConnections}, pages of connections and the connection
+ * log. Programs are loaded and connections are copied on other threads.
  */
 final class GrowingPlane implements Plane {
   private static final System.Logger LOG = System.getLogger(GrowingPlane.class.getName());
@@ -69,7 +70,7 @@ final class GrowingPlane implements Plane {
   private long refusedAtNanos;
   private volatile boolean closed;
 
-  /** Held while a page is read, so that its plane stays open. */
+  /** Held while a page or the log is read, so that its plane stays open. */
   private final ReentrantLock reading = new ReentrantLock(true);
 
   /** Makes larger planes. */
@@ -304,7 +305,7 @@ final class GrowingPlane implements Plane {
       return;
     }
     unwatch();
-    larger.takeMovesOf(before);
+    larger.takeCountsOf(before);
     plane = larger;
     successor = null;
     betweenPages(before::close);
@@ -451,6 +452,21 @@ final class GrowingPlane implements Plane {
     } finally {
       reading.unlock();
     }
+  }
+
+  @Override
+  public List<LoggedConnection> takeLoggedConnections(int most) {
+    reading.lock();
+    try {
+      return closed ? List.of() : plane.takeLoggedConnections(most);
+    } finally {
+      reading.unlock();
+    }
+  }
+
+  @Override
+  public long takeLogOverflow() {
+    return plane.takeLogOverflow();
   }
 
   @Override

@@ -52,6 +52,11 @@ public final class AccessLists {
     }
   }
 
+  /** The lists of the daemon before that no {@link #change} has replaced yet. */
+  public Set<Integer> leftLists() {
+    return Set.copyOf(left.keySet());
+  }
+
   /**
    * Makes one list of a service the other; what both have stays in force throughout.
    *

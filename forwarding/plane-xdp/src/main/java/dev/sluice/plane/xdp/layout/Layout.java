@@ -81,6 +81,7 @@ public final class Layout {
   public static final int SERVICE_REDISPATCH = 8192;
   public static final int SERVICE_MAY_RECOVER = 65536;
   public static final int SERVICE_PROBES_IDLE = 131072;
+  public static final int SERVICE_LOGGED = 262144;
   public static final long AWAITING_NO_HOLD = 0x4000000000000000L;
   public static final int HOP_RESOLVED = 1;
   public static final int HOP_LOCAL = 2;
@@ -173,6 +174,8 @@ public final class Layout {
   public static final int RULES = 64;
   public static final int PLACE_MEMBERS = 16;
   public static final int TRUSTED_LISTS = 0x10000;
+  public static final int BLOCKS_OF_ALL = 32768;
+  public static final int BUCKET_SETS = 8192;
   public static final int FEATURE_RULES = 1;
   public static final int FEATURE_FTP = 2;
   public static final int FEATURE_PORTS = 4;
@@ -182,8 +185,10 @@ public final class Layout {
   public static final int FEATURE_IPSEC = 64;
   public static final int FEATURE_TRACKED = 128;
   public static final int FEATURE_PUBLISHED = 256;
+  public static final int FEATURE_LOG = 4096;
   public static final int FEATURE_FULL = 512;
   public static final int FEATURE_REDISPATCH = 1024;
+  public static final int FEATURE_BLOCKS = 2048;
   public static final int NO_FAST_PATH = 17;
   public static final int KNOB_SLOPPY_TCP = 1;
   public static final int KNOB_SECURE_TCP = 2;
@@ -198,6 +203,8 @@ public final class Layout {
   public static final int KNOB_AWAITING = 0x400;
   public static final int KNOB_SYNCED = 0x800;
   public static final int KNOB_RECORDS = 0x1000;
+  public static final int LOG_RING_BYTES = 0x800000;
+  public static final int LOG_LOSS_ROWS = 64;
   public static final int RECIPIENTS = 16;
   public static final int SIGHTING_SETS = 4096;
   public static final int RECORD_PROBE = 0;
@@ -218,12 +225,12 @@ public final class Layout {
   public static final int PROGRAM_CALL = 13;
   public static final int PROGRAM_ANSWER = 15;
   public static final int PROGRAM_REPLAY = 17;
+  public static final int LINES_AT_MOST = 1024;
   public static final long SERVICE_HASH = 0x9e3779b97f4a7c15L;
   public static final long OTHER_HASH = 0xd6e8feb86659fd93L;
   public static final int SET_SHIFT = 40;
   public static final int SPILL = 2;
   public static final int FORMER = 18;
-  public static final int LINES_AT_MOST = 1024;
   public static final int IPSEC_TO = 32770;
   public static final int IPSEC_FROM = 32772;
   public static final int IPSEC_BYTES = 128;
@@ -261,6 +268,8 @@ public final class Layout {
   public static final String SIGHTINGS_MAP = "sightings";
   public static final String DEFAULT_ROUTES_MAP = "default_routes";
   public static final String ACCESS_MAP = "access";
+  public static final String BLOCKS_MAP = "blocks";
+  public static final String CLIENT_BUCKETS_MAP = "client_buckets";
   public static final String COUNTERS_MAP = "counters";
   public static final String CONNS_MAP = "conns";
   public static final String WAY_FLAGS_MAP = "way_flags";
@@ -285,11 +294,13 @@ public final class Layout {
   public static final String FAMILIES_XDP_MAP = "families_xdp";
   public static final String FAMILIES_TC_MAP = "families_tc";
   public static final String PRESENCE_MAP = "presence";
-  public static final String HINTS_MAP = "hints";
-  public static final String PROOFS_MAP = "proofs";
-  public static final String QUESTIONS_MAP = "questions";
   public static final String OUTGOINGS_MAP = "outgoings";
   public static final String ASKERS_MAP = "askers";
+  public static final String PROOFS_MAP = "proofs";
+  public static final String LOG_RINGS_MAP = "log_rings";
+  public static final String LOG_LOSSES_MAP = "log_losses";
+  public static final String HINTS_MAP = "hints";
+  public static final String QUESTIONS_MAP = "questions";
   public static final String TRACE_RECORDS_MAP = "trace_records";
   public static final String REPLAYS_MAP = "replays";
   public static final String DUE_RECORDS_MAP = "due_records";
@@ -301,14 +312,18 @@ public final class Layout {
       List.of(
           MapShape.of(ACCESS_MAP, MapType.LPM_TRIE, 24, 4, 1),
           MapShape.of(ASKERS_MAP, MapType.LRU_HASH, 28, 20, 0),
+          MapShape.of(BLOCKS_MAP, MapType.LPM_TRIE, 24, 4, 1),
           MapShape.of(CALLS_MAP, MapType.LRU_HASH, 8, 276, 0),
+          MapShape.of(CLIENT_BUCKETS_MAP, MapType.ARRAY, 4, 32, 1024),
           MapShape.of(COUNTERS_MAP, MapType.PERCPU_ARRAY, 4, 8, 0),
           MapShape.of(DEFAULT_ROUTES_MAP, MapType.ARRAY, 4, 16408, 1024),
           MapShape.of(DUE_RECORDS_MAP, MapType.PERCPU_ARRAY, 4, 56, 0),
           MapShape.of(FAMILIES_TC_MAP, MapType.PROG_ARRAY, 4, 4, 0),
           MapShape.of(FAMILIES_XDP_MAP, MapType.PROG_ARRAY, 4, 4, 0),
           MapShape.of(FRAGMENTS_MAP, MapType.LRU_HASH, 40, 32, 0),
-          MapShape.of(OUTGOINGS_MAP, MapType.PERCPU_ARRAY, 4, 240, 0),
+          MapShape.of(LOG_LOSSES_MAP, MapType.ARRAY, 4, 64, 1024),
+          MapShape.of(LOG_RINGS_MAP, MapType.ARRAY_OF_MAPS, 4, 4, 0),
+          MapShape.of(OUTGOINGS_MAP, MapType.PERCPU_ARRAY, 4, 272, 0),
           MapShape.of(PLACES_MAP, MapType.LRU_HASH, 24, 80, 0),
           MapShape.of(PORTRAIT_MAP, MapType.ARRAY, 4, 4096, 1024),
           MapShape.of(PROOFS_MAP, MapType.PERCPU_ARRAY, 4, 40, 0),
@@ -326,7 +341,7 @@ public final class Layout {
           MapShape.table(CLIENTS6_MAP, 64),
           MapShape.table(CONNS_MAP, 64),
           MapShape.table(DEVICES_MAP, 32),
-          MapShape.table(DROPS_MAP, 288),
+          MapShape.table(DROPS_MAP, 304),
           MapShape.table(EMBRYOS6_MAP, 64),
           MapShape.table(EMBRYOS_MAP, 64),
           MapShape.table(GIVEN_EMBRYOS_MAP, 32),
@@ -417,7 +432,8 @@ public final class Layout {
     public static final int FTP = 150; // __u8
     public static final int MARK = 152; // __u32
     public static final int HALF_OPEN = 156; // __u32
-    public static final int OWN_TIME = 160; // __u32[4]
+    public static final int OWN_TIME = 160; // __u32[3]
+    public static final int CLIENT_LIMIT = 172; // __u32
     public static final int GUARD = 176; // __u32
     public static final int GUARD_BEGIN = 180; // __u32
     public static final int GUARD_COUNT = 184; // __u32
@@ -885,6 +901,14 @@ public final class Layout {
     private AccessKey() {}
   }
 
+  /** {@code struct bucket_set}. */
+  public static final class BucketSet {
+    public static final int SIZE = 32;
+    public static final int WAY = 0; // __u64[4]
+
+    private BucketSet() {}
+  }
+
   /** {@code struct config}. */
   public static final class Config {
     public static final int SIZE = 288;
@@ -922,6 +946,51 @@ public final class Layout {
     public static final int EVICTED_AT = 284; // __u32
 
     private Config() {}
+  }
+
+  /** {@code struct log_record}. */
+  public static final class LogRecord {
+    public static final int SIZE = 120;
+    public static final int NANOS = 0; // __u64
+    public static final int CLIENT = 8; // struct address
+    public static final int VIP = 24; // struct address
+    public static final int LOCAL = 40; // struct address
+    public static final int SERVER = 56; // struct address
+    public static final int FROM = 72; // struct address
+    public static final int MARK = 88; // __u32
+    public static final int SERVICE_PORT = 92; // __u16
+    public static final int CLIENT_PORT = 94; // __u16
+    public static final int VIP_PORT = 96; // __u16
+    public static final int LOCAL_PORT = 98; // __u16
+    public static final int SERVER_PORT = 100; // __u16
+    public static final int FROM_PORT = 102; // __u16
+    public static final int PROTOCOL = 104; // __u8
+    public static final int FAMILY = 105; // __u8
+    public static final int SERVER_FAMILY = 106; // __u8
+    public static final int FROM_FAMILY = 107; // __u8
+
+    private LogRecord() {}
+  }
+
+  /** {@code struct log_draft}. */
+  public static final class LogDraft {
+    public static final int SIZE = 32;
+    public static final int KEY = 0; // __u64
+    public static final int VIP = 8; // struct address
+    public static final int FROM = 24; // __u32
+    public static final int VIP_PORT = 28; // __u16
+    public static final int PROTOCOL = 30; // __u8
+    public static final int DUE = 31; // __u8
+
+    private LogDraft() {}
+  }
+
+  /** {@code struct log_loss}. */
+  public static final class LogLoss {
+    public static final int SIZE = 64;
+    public static final int LINES = 0; // __u64
+
+    private LogLoss() {}
   }
 
   /** {@code struct secret}. */
@@ -1039,8 +1108,8 @@ public final class Layout {
 
   /** {@code struct drops}. */
   public static final class Drops {
-    public static final int SIZE = 288;
-    public static final int PACKETS = 0; // __u64[36]
+    public static final int SIZE = 304;
+    public static final int PACKETS = 0; // __u64[38]
 
     private Drops() {}
   }

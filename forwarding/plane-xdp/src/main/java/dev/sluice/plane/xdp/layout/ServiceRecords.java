@@ -145,6 +145,8 @@ public final class ServiceRecords {
           services, at + Layout.Service.OWN_TIME + i * 4L, seconds[i] * jiffiesPerSecond);
     }
     SharedMemory.putInt(services, at + Layout.Service.GUARD, features.newConnections());
+    SharedMemory.putInt(
+        services, at + Layout.Service.CLIENT_LIMIT, features.newConnectionsPerClient());
     // A SYN proxy that is on stays so, also for another daemon, until the flood is over.
     boolean calm = features.synProxy().above() > 0 && !isProxying(service);
     flags(service, flags(features) | (calm ? Layout.SERVICE_CALM : 0));
@@ -187,6 +189,7 @@ public final class ServiceRecords {
         | (features.redispatch() ? Layout.SERVICE_REDISPATCH : 0)
         | (features.mayRecover() ? Layout.SERVICE_MAY_RECOVER : 0)
         | (features.probesIdle() ? Layout.SERVICE_PROBES_IDLE : 0)
+        | (features.connectionLog() == null ? 0 : Layout.SERVICE_LOGGED)
         | (features.onePacket() ? Layout.SERVICE_ONE_PACKET : 0)
         | (features.access().everybody() ? 0 : Layout.SERVICE_LISTED)
         | (features.access().allow().isEmpty() ? Layout.SERVICE_STRANGERS : 0)

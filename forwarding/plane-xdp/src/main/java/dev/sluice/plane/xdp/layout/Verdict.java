@@ -102,7 +102,11 @@ public enum Verdict {
   /**
    * A segment of an unknown connection in its first second: a peer's record may still be under way.
    */
-  AWAITED(35, Action.DROP);
+  AWAITED(35, Action.DROP),
+  /** An operator has blocked the client's network. */
+  BLOCKED(36, Action.DROP),
+  /** The client has reached its limit of new connections. */
+  LIMITED(37, Action.DROP);
 
   /** The hook's way to treat a packet. */
   public enum Action {

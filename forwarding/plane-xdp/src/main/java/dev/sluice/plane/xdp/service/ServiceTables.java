@@ -55,6 +55,7 @@ public final class ServiceTables {
   private final TrafficCounters counting;
   private final WildcardServices wildcards;
   private final AccessLists access;
+  private final BlockLists blocks;
   private final Ipsec ipsec;
   private final Ipv6Stages ipv6;
   private final Map<VirtualServer.Key, Service> services = new LinkedHashMap<>();
@@ -81,6 +82,7 @@ public final class ServiceTables {
         new ScheduleRings(maps.services, pool, options.ringPicks(), options.compatibility());
     this.capacity = new CapacityCheck(realLines, pool, maps.hasFullNat());
     this.access = new AccessLists(maps.map(Layout.ACCESS_MAP), maps.adopted());
+    this.blocks = new BlockLists(maps);
     this.ipsec = new Ipsec(policies, access);
     this.ipv6 = new Ipv6Stages(maps);
     this.forwarding = new ServerForwarding(maps, realLines, hops, ipsec);
@@ -168,7 +170,8 @@ public final class ServiceTables {
       fulfilled(services.get(d.key()), d, fits);
       added++;
     }
-    wildcards.write(services(), table.rules(), capacity);
+    blocks.write(table.blocked(), services, capacity);
+    wildcards.write(services(), table.rules(), blocks.inUse(), capacity);
     refreshPorts();
     return new ApplyResult(added, changed, removed, capacity.leftOut());
   }

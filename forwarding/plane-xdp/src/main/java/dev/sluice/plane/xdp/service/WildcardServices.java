@@ -55,9 +55,11 @@ final class WildcardServices {
   /**
    * Writes rules and bits for the services that the plane has now.
    *
+   * @param blocks whether any client is blocked
    * @param capacity gets the services whose rules are too many
    */
-  void write(Collection<Service> services, List<MarkRule> wanted, CapacityCheck capacity) {
+  void write(
+      Collection<Service> services, List<MarkRule> wanted, boolean blocks, CapacityCheck capacity) {
     Map<VirtualServer.Key, Integer> marks = new HashMap<>();
     int bits = services.stream().mapToInt(s -> features(s, marks)).reduce(0, (a, b) -> a | b);
     List<MarkRule> inUse =
@@ -91,7 +93,7 @@ final class WildcardServices {
     }
     bits |= inUse.isEmpty() ? 0 : Layout.FEATURE_RULES;
     services.forEach(this::writeFtp);
-    found = bits;
+    found = bits | (blocks ? Layout.FEATURE_BLOCKS : 0);
     write();
     writeCommon(services);
   }
@@ -110,6 +112,7 @@ final class WildcardServices {
       bits |= Layout.FEATURE_FTP;
     }
     bits |= s.features.timeouts().equals(Timeouts.PLANE) ? 0 : Layout.FEATURE_TIMES;
+    bits |= s.features.connectionLog() == null ? 0 : Layout.FEATURE_LOG;
     bits |= s.features.redispatch() ? Layout.FEATURE_REDISPATCH : 0;
     return bits | (s.features.engine() == null ? 0 : Layout.FEATURE_CALLS);
   }

@@ -20,7 +20,7 @@ record LayoutTarget(
               "plane-xdp",
               "dev.sluice.plane.xdp.layout.Layout",
               "sluice_xdp.bpf.c sluice_tc.bpf.c sluice_which.bpf.c",
-              "include/types.h include/record_types.h",
+              "include/types.h include/record_types.h include/log_types.h",
               """
               drops | table_description | migrated_\\w+ | port_outcome | move | server_answer | chooser
               | PROGRAM_\\w+ | IPSEC_(TO|FROM|BYTES) | (CONNS|PORTS|SETS|TOTALS)_AT_ONCE | ONE_RECYCLED

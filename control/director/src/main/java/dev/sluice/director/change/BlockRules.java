@@ -1,0 +1,153 @@
+package dev.sluice.director.change;
+
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.address.AddressTable;
+import dev.sluice.director.catalog.ServiceSources;
+import dev.sluice.director.cluster.Peers;
+import dev.sluice.director.cluster.SharedOverrides;
+import dev.sluice.director.override.BlockEditor;
+import dev.sluice.director.plane.PlaneLoader;
+import dev.sluice.linux.Addresses;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SharedChanges;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/** Which blocks a command may not make, and where those that exist have no effect. */
+public final class BlockRules {
+  private static final String IPVS = "the kernel's IPVS forwards here, and cannot block clients";
+
+  /** IPv4 first, so that the addresses of a network follow each other. */
+  private static final Comparator<InetAddress> ORDER =
+      Comparator.comparingInt(Addresses::width)
+          .thenComparing(InetAddress::getAddress, Arrays::compareUnsigned);
+
+  private final Supplier<Configuration> running;
+  private final AddressTable addresses;
+  private final PlaneLoader loader;
+  private final ServiceSources sources;
+  private final Peers peers;
+  private final SharedOverrides shared;
+
+  /** Connects the parts. */
+  public BlockRules(
+      Supplier<Configuration> running,
+      AddressTable addresses,
+      PlaneLoader loader,
+      ServiceSources sources,
+      Peers peers,
+      SharedOverrides shared) {
+    this.running = running;
+    this.addresses = addresses;
+    this.loader = loader;
+    this.sources = sources;
+    this.peers = peers;
+    this.shared = shared;
+  }
+
+  /**
+   * Checks the blocks of a command.
+   *
+   * @throws IllegalArgumentException one is refused; the message says why
+   */
+  void check(List<ServiceChange> changes) {
+    List<ServiceChange> blocks =
+        changes.stream().filter(c -> c.operation() == ServiceChange.Operation.BLOCK).toList();
+    if (blocks.isEmpty()) {
+      return;
+    }
+    if (loader.behindFirewall()) {
+      throw new IllegalArgumentException(
+          IPVS + ": drop them in the firewall's input chain, which IPVS obeys; or 'lvs_plane xdp'");
+    }
+    NavigableMap<InetAddress, String> own = ownMachines();
+    for (ServiceChange block : blocks) {
+      if (block.force() == null) {
+        check(BlockEditor.network(block), own);
+      }
+    }
+  }
+
+  private static void check(Net network, NavigableMap<InetAddress, String> own) {
+    Map.Entry<InetAddress, String> first = own.ceilingEntry(network.address());
+    if (network.bits() == 0 || (first != null && network.contains(first.getKey()))) {
+      String victim =
+          network.bits() == 0 || first == null
+              ? "everybody"
+              : first.getValue() + " " + Addresses.text(first.getKey());
+      throw new IllegalArgumentException(
+          "%s contains %s, so nothing was changed; --force blocks it anyway"
+              .formatted(network, victim));
+    }
+  }
+
+  /** The directors and servers, each with what it is. */
+  private NavigableMap<InetAddress, String> ownMachines() {
+    NavigableMap<InetAddress, String> own = new TreeMap<>(ORDER);
+    String server = "the real server";
+    for (VirtualServer service : sources.plan().pools().values()) {
+      service.realServers().forEach(real -> own.put(real.address(), server));
+      VirtualServer.SorryServer sorry = service.pool().sorryServer();
+      if (sorry != null) {
+        own.put(sorry.address(), "the sorry server");
+      }
+    }
+    sources.manual().forEach(s -> s.reals().forEach(real -> own.put(real.key().address(), server)));
+
+    String director = "the director";
+    Configuration configuration = running.get();
+    configuration.vrrpInstances().stream()
+        .flatMap(instance -> instance.transport().unicastPeers().stream())
+        .forEach(peer -> own.put(peer.address(), director));
+    if (configuration.connectionSync() != null) {
+      configuration.connectionSync().peers().forEach(peer -> own.put(peer, director));
+    }
+    if (configuration.cluster() != null) {
+      configuration.cluster().directors().forEach(one -> own.put(one.address(), director));
+    }
+    addresses.own().forEach(address -> own.put(address, "this director's address"));
+    return own;
+  }
+
+  /** While there are blocks: a plane and peers that do not apply them. */
+  public List<Problem> problems() {
+    List<Problem> all = new ArrayList<>();
+    if (sources.overrides().blocks().size() == 0) {
+      return all;
+    }
+    if (loader.behindFirewall()) {
+      all.add(
+          ProblemCode.CHANGE_REFUSED.of(
+              Subject.DIRECTOR,
+              "the stored blocks have no effect: " + IPVS,
+              "move those of 'sluice get blocks' into the firewall, and 'sluice unblock' them"));
+    }
+    for (Peer peer : shared.scope().shared() ? peers.all() : List.<Peer>of()) {
+      DirectorSummary summary = peer.summary();
+      SharedChanges theirs = summary == null ? null : summary.changes();
+      if (summary != null && theirs != null && theirs.enabled() && !theirs.knowsBlocks()) {
+        String address = Addresses.text(peer.address());
+        all.add(
+            ProblemCode.CHANGES_NOT_SHARED.of(
+                new Subject(Subject.Kind.PEER, address, summary.name()),
+                summary.name() + " (" + address + ") would serve the blocked clients",
+                SharedChanges.WITHOUT_BLOCKS));
+      }
+    }
+    return all;
+  }
+}
