@@ -7,12 +7,14 @@ import io.avaje.json.JsonException;
 import io.avaje.json.JsonReader;
 import io.avaje.json.JsonWriter;
 import io.avaje.jsonb.Jsonb;
+import java.io.ByteArrayOutputStream;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.StringWriter;
 import java.lang.reflect.Type;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** JSON of this module's records, and back: one line each. */
@@ -36,6 +38,20 @@ public final class Api {
   /** The JSON of a record, one line. */
   public static String toJson(Object value) {
     return JSONB.toJson(value);
+  }
+
+  /** A line of JSON for each record, in UTF-8. */
+  public static <T> byte[] toJsonLines(Class<T> type, List<T> values) {
+    JsonAdapter<T> adapter = JSONB.adapter(type);
+    var bytes = new ByteArrayOutputStream();
+    try (JsonWriter writer = JSONB.writer(bytes)) {
+      writer.serializeNulls(true);
+      for (T value : values) {
+        adapter.toJson(writer, value);
+        writer.writeNewLine();
+      }
+    }
+    return bytes.toByteArray();
   }
 
   /** The line of a request. Unused fields are left out: an older daemon refuses unknown ones. */

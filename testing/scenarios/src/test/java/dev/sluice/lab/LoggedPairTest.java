@@ -46,7 +46,7 @@ class LoggedPairTest {
     }
     pair.awaitInSync();
     lab.await("both logs", () -> Files.exists(ofA) && Files.exists(ofB));
-    LabProcess follower = follow(pair.a);
+    LabProcess follower = follow(pair.b);
 
     HeldConnections held = HeldConnections.hold(pair.client, VIP, 80, 1, HELD);
     List<String> lines = await(lab, ofA, HELD);
@@ -55,7 +55,6 @@ class LoggedPairTest {
     assertThat(pairs(lines, "server", "local"))
         .containsExactlyInAnyOrderElementsOf(
             pair.servers.stream().flatMap(LoggedPairTest::sockets).toList());
-    lab.await("the follower", () -> follower.log().lines().toList().containsAll(lines));
 
     String good = Files.readString(pair.a.configurationFile());
     pair.a.configure(good.replace(ofA.toString(), "connections.log"));
@@ -73,13 +72,21 @@ class LoggedPairTest {
     pair.b.awaitMaster("web", VIP);
     assertThat(held.kept()).as(held::log).containsEntry(80, HELD);
     HeldConnections later = HeldConnections.hold(pair.client, VIP, 80, 1, 1);
-    assertThat(pairs(await(lab, ofB, 1), "client", "vip")).isEqualTo(sockets(pair.client).toList());
-    assertThat(later.kept()).containsEntry(80, 1);
+    assertLogsOpenConnections(await(lab, ofB, 1), pair.client, follower, lab);
 
     pair.b.process().kill();
-    assertThat(pair.serves(VIP)).isTrue();
+    HeldConnections withoutDaemon = HeldConnections.hold(pair.client, VIP, 80, 1, 1);
     pair.b.start();
-    assertThat(await(lab, ofB, 2)).doesNotHaveDuplicates();
+    assertLogsOpenConnections(await(lab, ofB, 2), pair.client, follower, lab);
+    assertThat(later.kept()).as(later::log).containsEntry(80, 1);
+    assertThat(withoutDaemon.kept()).as(withoutDaemon::log).containsEntry(80, 1);
+  }
+
+  private static void assertLogsOpenConnections(
+      List<String> lines, Host client, LabProcess follower, Lab lab) {
+    assertThat(pairs(lines, "client", "vip"))
+        .containsExactlyInAnyOrderElementsOf(sockets(client).toList());
+    lab.await("the follower", () -> follower.log().lines().toList().containsAll(lines));
   }
 
   private static LabProcess follow(Director director) {
@@ -98,7 +105,8 @@ class LoggedPairTest {
   /** With the manual's settings, and the {@code create} of distributions. */
   private static void rotate(Host host, Path log) throws IOException {
     Path settings = log.resolveSibling("logrotate.conf");
-    Files.writeString(settings, log + " {\n rotate 14\n create\n compress\n delaycompress\n}\n");
+    Files.writeString(
+        settings, log + " {\n rotate 14\n missingok\n create\n compress\n delaycompress\n}\n");
     host.exec("chmod", "644", settings.toString());
     host.exec("logrotate", "-f", "-s", log.resolveSibling("state").toString(), settings.toString());
   }

@@ -6,7 +6,6 @@ import dev.sluice.api.trace.LogLines.Line;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.LoggedConnection;
 import dev.sluice.lvs.ServiceTable;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -35,10 +34,9 @@ final class LineWriter {
   private final LongSupplier nanos;
   private ServiceTable table = ServiceTable.empty();
   private volatile Map<Path, LogFile> files = Map.of();
-  private Map<VirtualServer.Key, LogFile> byService = Map.of();
 
-  /** Those of earlier tables, until the plane has nothing left of their time. */
-  private final Map<VirtualServer.Key, LogFile> former = new HashMap<>();
+  /** Also those of earlier tables: the plane logs them until it has applied the next one. */
+  private final Map<VirtualServer.Key, LogFile> byService = new HashMap<>();
 
   /**
    * @param source gives at most so many connections
@@ -57,31 +55,25 @@ final class LineWriter {
   void round() {
     for (int i = 0; i < BATCHES_A_ROUND; i++) {
       List<LoggedConnection> batch = source.apply(BATCH);
-      boolean settled = !follow(tables.get());
+      follow(tables.get());
       if (!batch.isEmpty()) {
         write(batch);
       }
       if (batch.size() < BATCH) {
-        if (settled) {
-          former.clear();
-        }
         break;
       }
     }
     files.values().forEach(file -> file.probe(nanos.getAsLong()));
   }
 
-  /** Whether the table is a new one. */
   @SuppressWarnings("ReferenceEquality") // comparing 10,000 services would cost more than a change
-  private boolean follow(ServiceTable next) {
+  private void follow(ServiceTable next) {
     if (next == table) {
-      return false;
+      return;
     }
     table = next;
     Map<Path, LogFile> before = files;
     Map<Path, LogFile> named = new HashMap<>();
-    former.putAll(byService);
-    byService = new HashMap<>();
     for (ServiceTable.Service service : next.services()) {
       Path path = service.features().connectionLog();
       if (path != null) {
@@ -91,29 +83,27 @@ final class LineWriter {
       }
     }
     files = named;
-    return true;
   }
 
   private void write(List<LoggedConnection> batch) {
     long now = nanos.getAsLong();
     var format = new LineFormat(Instant.now(), now);
-    Map<LogFile, StringBuilder> texts = new HashMap<>();
+    Map<LogFile, List<Line>> byFile = new HashMap<>();
     List<Line> lines = new ArrayList<>(batch.size());
     int lost = 0;
     for (LoggedConnection connection : batch) {
-      LogFile file = byService.getOrDefault(connection.service(), former.get(connection.service()));
+      LogFile file = byService.get(connection.service());
       if (file == null) {
         lost++; // the service has lost its log while no daemon ran
         continue;
       }
       Line line = format.of(connection);
       lines.add(line);
-      texts.computeIfAbsent(file, _ -> new StringBuilder()).append(Api.toJson(line)).append('\n');
+      byFile.computeIfAbsent(file, _ -> new ArrayList<>()).add(line);
     }
     recent.add(lines);
-    for (Map.Entry<LogFile, StringBuilder> text : texts.entrySet()) {
-      byte[] bytes = text.getValue().toString().getBytes(StandardCharsets.ISO_8859_1);
-      lost += text.getKey().append(bytes, now);
+    for (Map.Entry<LogFile, List<Line>> part : byFile.entrySet()) {
+      lost += part.getKey().append(Api.toJsonLines(Line.class, part.getValue()), now);
     }
     written.addAndGet(batch.size() - lost);
     unwritten.addAndGet(lost);

@@ -3,6 +3,7 @@ package dev.sluice.daemon.connectionlog;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import dev.sluice.api.problem.Problem;
@@ -32,6 +33,10 @@ final class LogFile {
   private final Path path;
   private final RecentLoss loss = new RecentLoss();
   private boolean opened;
+
+  /** False at the start and after a failure: the file may end in the middle of a line. */
+  private volatile boolean whole;
+
   private volatile boolean unusable;
   private volatile String reason = "";
 
@@ -50,9 +55,14 @@ final class LogFile {
   int append(byte[] lines, long nowNanos) {
     ByteBuffer rest = ByteBuffer.wrap(lines);
     try (FileChannel file = open()) {
+      if (!whole) {
+        endTornLine(file);
+      }
       write(file, rest);
+      whole = true;
       return 0;
     } catch (IOException e) {
+      whole = false;
       reason = FileError.reason(e);
       unusable = !opened;
       int lost = 0;
@@ -73,6 +83,9 @@ final class LogFile {
     if (folder != null && Files.notExists(folder, NOFOLLOW_LINKS)) {
       Path _ = Files.createDirectories(folder, mode("rwxr-x---"));
     }
+    if (Files.isSymbolicLink(path)) {
+      throw new IOException("it is a symbolic link, which sluice does not follow");
+    }
     FileError.demandRegular(path);
     var file =
         FileChannel.open(path, Set.of(CREATE, WRITE, APPEND, NOFOLLOW_LINKS), mode("rw-r-----"));
@@ -85,6 +98,16 @@ final class LogFile {
     return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions));
   }
 
+  /** A crash or a power cut may have left part of a line, which must not spoil the next one. */
+  private void endTornLine(FileChannel file) throws IOException {
+    ByteBuffer last = ByteBuffer.allocate(1);
+    try (FileChannel in = FileChannel.open(path, READ, NOFOLLOW_LINKS)) {
+      if (in.read(last, Math.max(0, in.size() - 1)) == 1 && last.get(0) != '\n') {
+        write(file, last.put(0, (byte) '\n').rewind());
+      }
+    }
+  }
+
   /** A disk that fills up takes part of a line, which would spoil the next one, too. */
   private static void write(FileChannel file, ByteBuffer lines) throws IOException {
     try {
@@ -92,11 +115,11 @@ final class LogFile {
         int _ = file.write(lines);
       }
     } catch (IOException e) {
-      int whole = lines.position();
-      while (whole > 0 && lines.get(whole - 1) != '\n') {
-        whole--;
+      int end = lines.position();
+      while (end > 0 && lines.get(end - 1) != '\n') {
+        end--;
       }
-      FileChannel _ = file.truncate(Math.max(0, file.size() - (lines.position() - whole)));
+      FileChannel _ = file.truncate(Math.max(0, file.size() - (lines.position() - end)));
       throw e;
     }
   }
@@ -110,6 +133,12 @@ final class LogFile {
     String fact = lost == 0 ? "cannot be opened" : "has lost " + RecentLoss.text(lost);
     return ProblemCode.CONNECTION_LOG_INCOMPLETE.of(
         Subject.of(Subject.Kind.FILE, path.toString()),
-        "connection_log " + path + " " + fact + ": " + reason);
+        "connection_log "
+            + path
+            + " "
+            + fact
+            + ": "
+            + reason
+            + (whole ? "; it is being written again" : ""));
   }
 }

@@ -91,7 +91,7 @@ class LineWriterTest {
   }
 
   @Test
-  void eachServiceGetsItsFileAlsoJustAfterItsRemoval() throws IOException {
+  void eachServiceGetsItsFileAlsoWhileThePlaneIsSlowToRemoveIt() throws IOException {
     Path shared = folder.resolve("new/shared");
     Path own = folder.resolve("own");
     logTo(shared, shared, own);
@@ -99,8 +99,10 @@ class LineWriterTest {
     assertThat(own).isEmptyFile();
     assertThat(Files.getPosixFilePermissions(shared))
         .doesNotContain(PosixFilePermission.OTHERS_READ);
-    IntStream.range(0, 3).forEach(service -> connect(service, 1));
     logTo(shared, shared);
+    writer.round();
+    writer.round();
+    IntStream.range(0, 3).forEach(service -> connect(service, 1));
     writer.round();
     assertThat(Files.readAllLines(shared)).hasSize(2);
     assertThat(Files.readString(own).replaceFirst("\\d{4}-[^\"]*Z", "T"))
@@ -127,13 +129,37 @@ class LineWriterTest {
   }
 
   @Test
+  void aTruncatedFileBeginsWithTheNextLine() throws IOException {
+    Path file = folder.resolve("log");
+    logTo(file);
+    connect(0, 2);
+    writer.round();
+    Files.writeString(file, "");
+    connect(0, 1);
+    writer.round();
+    assertThat(Files.readString(file)).startsWith("{").hasLineCount(1);
+  }
+
+  @Test
+  void aLineThatACrashHasTornDoesNotSpoilTheNext() throws IOException {
+    Path torn = Files.writeString(folder.resolve("torn"), "{}\n{\"ti");
+    Path whole = Files.writeString(folder.resolve("whole"), "{}\n");
+    logTo(torn, whole);
+    connect(0, 1);
+    connect(1, 1);
+    writer.round();
+    assertThat(Files.readString(torn)).startsWith("{}\n{\"ti\n{\"time\"").hasLineCount(3);
+    assertThat(Files.readString(whole)).startsWith("{}\n{\"time\"").hasLineCount(2);
+  }
+
+  @Test
   void aSymbolicLinkIsReportedBeforeAnyClientAndNeverFollowed() throws IOException {
     Path target = Files.writeString(folder.resolve("other"), "kept");
     Path link = Files.createSymbolicLink(folder.resolve("log"), target);
     logTo(link);
     writer.round();
     var refused = ProblemLifecycle.raised(CONNECTION_LOG_INCOMPLETE, writer::problems);
-    assertThat(refused.problem().summary()).contains("cannot be opened", "not a regular file");
+    assertThat(refused.problem().summary()).contains("cannot be opened", "symbolic link");
     connect(0, 2);
     writer.round();
     assertThat(target).hasContent("kept");
@@ -159,12 +185,15 @@ class LineWriterTest {
       assertThat(writer.written).hasValue(kept);
       assertThat(writer.unwritten).hasValue(1000 - kept);
       var full = ProblemLifecycle.raised(CONNECTION_LOG_INCOMPLETE, writer::problems);
-      assertThat(full.problem().summary()).contains("has lost " + (1000 - kept) + " lines");
+      assertThat(full.problem().summary())
+          .contains("has lost " + (1000 - kept) + " lines")
+          .doesNotContain("again");
       Files.delete(file);
-      nanos.addAndGet(MINUTE);
       connect(0, 1);
       writer.round();
       assertThat(Files.readAllLines(file)).hasSize(1);
+      assertThat(writer.problems().getFirst().summary()).endsWith("being written again");
+      nanos.addAndGet(MINUTE);
       full.assertEnded();
     } finally {
       assertThat(run("umount", folder.toString())).isTrue();

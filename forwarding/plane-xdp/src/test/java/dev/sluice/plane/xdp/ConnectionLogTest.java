@@ -5,6 +5,7 @@ import static dev.sluice.config.model.forwarding.ForwardingMethod.FULLNAT;
 import static dev.sluice.config.model.forwarding.ForwardingMethod.NAT;
 import static dev.sluice.config.model.forwarding.ForwardingMethod.TUN;
 import static dev.sluice.plane.xdp.RedispatchRig.FIRST;
+import static dev.sluice.plane.xdp.RedispatchRig.SERVER_FIRST;
 import static dev.sluice.plane.xdp.RedispatchRig.acceptance;
 import static dev.sluice.plane.xdp.RedispatchRig.ack;
 import static dev.sluice.plane.xdp.RedispatchRig.refusal;
@@ -232,6 +233,30 @@ class ConnectionLogTest {
           assertThat(r.send(refusal(first))).isNull();
           r.rig.plane.onSignals();
           assertLogged(r, r.forward(ack), first);
+        });
+  }
+
+  @Test
+  void behindTheSynProxyTheNextConnectionFromAPortHasOneToo() {
+    with(
+        TRANSLATING,
+        (r, _) -> {
+          r.serveProxied(1);
+          Segment ack = ack(r.forward(r.syn(1000)));
+          Segment first = r.forward(ack);
+          r.forward(acceptance(first));
+          r.forward(ack);
+          r.forward(ack.next(FIRST + 1, ack.acknowledges(), Frame.FIN | Frame.ACK));
+          r.forward(first.answer(SERVER_FIRST + 1, first.sequence() + 2, Frame.FIN | Frame.ACK));
+          r.forward(ack.next(FIRST + 2, ack.acknowledges() + 1, Frame.ACK));
+          assertLogged(r, first, null);
+          r.pass(5);
+          Segment cookie = r.forward(r.syn(1000));
+          assertThat(cookie.flags()).isEqualTo(Frame.SYN | Frame.ACK);
+          assertThat(take(r.rig)).isEmpty();
+          Segment again = r.forward(ack(cookie));
+          assertThat(again.flags()).isEqualTo(Frame.SYN);
+          assertLogged(r, again, null);
         });
   }
 

@@ -44,10 +44,10 @@ public final class ConnectionLogBench {
       Path file = pair.lab.folder("log").resolve("connections.log");
       pair.configure(
           "",
-          "global_defs {\n  lvs_timeouts tcpfin 2\n}\nlvs_settings {\n  connections 2000000\n}\n"
-              + DaemonPair.service(DaemonPair.LOAD_VIP, PLAIN_PORT, "TCP")
+          "global_defs {\n  lvs_timeouts udp 2\n}\nlvs_settings {\n  connections 2000000\n}\n"
+              + DaemonPair.service(DaemonPair.LOAD_VIP, PLAIN_PORT, "UDP")
               + DaemonPair.service(
-                  DaemonPair.LOAD_VIP, LOGGED_PORT, "TCP", "connection_log " + file));
+                  DaemonPair.LOAD_VIP, LOGGED_PORT, "UDP", "connection_log " + file));
       pair.a.start().awaitMaster("web", DirectorPair.VIP);
       pair.lab.await("the log", () -> file.toFile().exists());
       var bench = new ConnectionLogBench(pair, table, run.number(1_500_000, 400_000));
@@ -63,7 +63,8 @@ public final class ConnectionLogBench {
     Usage all = Usage.of(pair.a.process());
     long begin = System.nanoTime();
     long rate = 0;
-    var load = new Load(Kind.SHORT_TCP, port, PER_SECOND, connections, connections);
+    // One thread cannot send the three packets of so many TCP connections.
+    var load = new Load(Kind.UDP, port, PER_SECOND, connections, connections);
     try (var clients = new SyntheticClients(pair, load)) {
       while (!clients.isDone()) {
         Run.pass(Duration.ofMillis(200));
