@@ -5,6 +5,12 @@ import { count } from "./words.js";
 /** @typedef {import("../api").Real} Real */
 
 /**
+ * An agent says nothing about its server's health.
+ * @param {import("../api").CheckDetail} check
+ */
+export const checksHealth = (check) => check.type !== "AGENT_CHECK";
+
+/**
  * A drain comes before the checks: a server that is being restarted is expected to fail them.
  * @param {Real} real
  * @returns {{word: string, tone: import("./states.js").Tone}}

@@ -14,7 +14,7 @@ import { Earlier } from "../parts/timeline.js";
 import { Which } from "../parts/which.js";
 import { periodOf, titleOf } from "../pure/period.js";
 import { link } from "../pure/place.js";
-import { drainNote, firstServers, ofReal } from "../pure/servers.js";
+import { checksHealth, drainNote, firstServers, ofReal } from "../pure/servers.js";
 import { elsewhere, ofServer, ofService } from "../pure/states.js";
 import { ago, count, endpoint, labelled, lasting, millis, quoted } from "../pure/words.js";
 import { place } from "../where.js";
@@ -25,14 +25,8 @@ import { place } from "../where.js";
 /** More servers have their strips on pages of their own. */
 const MOST_STRIPS = 40;
 
-/**
- * An agent says nothing about its server's health.
- *
- * @param {Real} real
- */
-function hasHealthCheck(real) {
-  return real.checks.some((check) => check.type !== "AGENT_CHECK");
-}
+/** @param {Real} real */
+const hasHealthCheck = (real) => real.checks.some(checksHealth);
 
 export function Service() {
   const { name } = place.value;
@@ -110,6 +104,7 @@ const day = (real, name) => ({
  */
 function verdicts({ checks }) {
   const all = checks
+    .filter(checksHealth)
     .flatMap((check, i) => check.changes.map((change) => ({ i, ...change })))
     .sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
   const down = new Set();
@@ -140,6 +135,7 @@ export function Server() {
         </div>
         <${Signs} signs=${one.signs} />
         ${real.check?.remedy && html`<p>${real.check.evidence}</p><p class="quiet">Fix: ${real.check.remedy}</p>`}
+        ${real.weight_source && html`<p>The weight is ${real.weight}: ${real.weight_source}</p>`}
         ${hasHealthCheck(real) && html`<${Day} ...${day(real, name)} period=${periodOfChecks([real])} />`}
         ${!hasHealthCheck(real) && html`<p class="quiet">This server has no health check, so its state is unknown.</p>`}
         ${real.checks.map((check) => html`<${CheckFacts} check=${check} />`)}
@@ -152,6 +148,7 @@ export function Server() {
 
 /** @param {{check: CheckDetail}} props */
 function CheckFacts({ check }) {
+  if (!checksHealth(check)) return html`<p>${check.type} ${check.target}: ${check.evidence || "not tried yet"}</p>`;
   return html`<div class="halves">
     <dl class="facts">
       <dt>${check.type}</dt>

@@ -6,7 +6,6 @@ import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.check.CheckerPairing;
 import dev.sluice.config.model.service.RealServer;
 import java.net.InetAddress;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -56,7 +55,7 @@ final class AgentCheckTest {
   }
 
   @Test
-  void anAgentIsAskedSoonAtItsOwnAddressAndNeverStartsDown() {
+  void anAgentIsAskedAtItsOwnAddressAndNeverStartsDown() {
     RealServer server =
         server(load("alpha\nthrough_vip\nrise 3", "AGENT_CHECK {\nconnect_port 5555\nsend web\n}"));
     var agent = (Checker.Agent) server.checkers().getFirst();
@@ -64,7 +63,6 @@ final class AgentCheckTest {
     assertThat(agent.connection().through()).isNull();
     assertThat(agent.pace().alpha()).isFalse();
     assertThat(agent.pace().rhythm()).isNull();
-    assertThat(agent.pace().warmup()).isEqualTo(Duration.ofSeconds(2));
     assertThat(server.like(InetAddress.ofLiteral("192.0.2.3"), 80).checkers())
         .extracting(Checker::reporter)
         .containsExactly("AGENT_CHECK 192.0.2.3:5555");

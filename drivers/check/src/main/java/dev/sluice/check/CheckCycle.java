@@ -113,6 +113,9 @@ public final class CheckCycle {
   /** When the try was due that {@link #expedite} has brought forward. */
   private long plannedNanos = CheckResult.NEVER;
 
+  /** Where the warmup has put a check that began at once, so that such checks are spread again. */
+  private long slotNanos = CheckResult.NEVER;
+
   /**
    * Creates a check that has not begun.
    *
@@ -168,13 +171,21 @@ public final class CheckCycle {
     }
   }
 
-  /** Schedules the first try, at a random time within the warmup. */
+  /**
+   * Schedules the first try, at a random time within the warmup. A check that brings a {@link
+   * WeightReport} begins at once: until it has one, a server that has drained itself gets clients.
+   */
   public void start(RandomGenerator random) {
     long warmup = checker instanceof Checker.FileValue ? 0 : checker.pace().warmup().toNanos();
-    if (isDown() || urgent) {
+    long now = driver.nowNanos();
+    if (checker.reporter() != null) {
+      slotNanos = now + random.nextLong(Math.max(0, warmup) + 1);
+      reportFrom = now;
+      urgent = true;
+      warmup = 0;
+    } else if (isDown() || urgent) {
       warmup = Math.min(warmup, SOON_NANOS);
     }
-    long now = driver.nowNanos();
     step(new CheckerEvent.Start(random.nextLong(Math.max(0, warmup) + 1)), now);
   }
 
@@ -386,6 +397,8 @@ public final class CheckCycle {
     // The pause between the passes of 'rise' stays: they are to show that the server is stable.
     if (urgent && passed && state.passes() <= old.state.passes()) {
       wakeAt(now);
+    } else if (passed && now < slotNanos && slotNanos < dueNanos) {
+      wakeAt(slotNanos);
     }
     // A restart that the regular tries would have missed must not cost a whole delay_loop.
     if (isDown() && now < plannedNanos && dueNanos > now + RECOVERY_NANOS) {

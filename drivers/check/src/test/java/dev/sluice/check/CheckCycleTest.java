@@ -101,6 +101,29 @@ class CheckCycleTest implements CheckCycle.Driver, CheckListener {
   }
 
   @Test
+  void aReportIsAskedForAtOnceAndThenAtItsPlaceInTheWarmup() {
+    var pace = new Checker.Pace(HOUR, 0, HOUR, HOUR, false);
+    Checker.Connection to = Checks.to(80, HOUR);
+    List<Checker.Url> urls = List.of(Checks.url("/", null), Checks.url("/weight", null));
+    var header =
+        new Checker.Http(to, pace, null, null, Checker.HttpVersion.HTTP_1_0, false, urls, "W");
+    for (Checker checker : List.of(new Checker.Agent(to, null, pace), header)) {
+      long began = now;
+      cycle = new CheckCycle(checker, null, this, this, new Doubts());
+      cycle.start(new Random(1));
+      tries(true);
+      if (!checker.isAgent()) {
+        tries(true);
+      }
+      assertThat(now - began).isLessThan(1_000);
+      long slot = began + new Random(1).nextLong(HOUR.toNanos() + 1);
+      assertThat(due).isEqualTo(slot);
+      tries(true);
+      assertThat(due - slot).isBetween(HOUR.toNanos(), HOUR.plusSeconds(1).toNanos());
+    }
+  }
+
+  @Test
   void aTryFromBeforeAReturnIsReplacedAtOnce() {
     begin();
     cycle.onReturn();

@@ -155,6 +155,40 @@ class CheckEngineTlsTest {
   }
 
   @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aWeightHeaderComesThroughTls(boolean http2) throws Exception {
+    // Empty SETTINGS, and HEADERS that end stream 1: ":status: 200" and a literal field.
+    String answer =
+        http2
+            ? "\0\0\0\4\0\0\0\0\0" + "\0\0\17\1\5\0\0\0\1" + "\210\0\10x-weight\00330%"
+            : "HTTP/1.1 200 OK\r\nX-Weight: 30%\r\nContent-Length: 0\r\n\r\n";
+    try (var socket =
+        (SSLServerSocket)
+            server().getServerSocketFactory().createServerSocket(0, 50, Checks.LOOPBACK)) {
+      socket.setSoTimeout((int) PATIENT.toMillis());
+      var check =
+          new Checker.Http(
+              Checks.to(socket.getLocalPort(), PATIENT),
+              Checks.quick(),
+              new Checker.Tls(false),
+              null,
+              http2 ? Checker.HttpVersion.HTTP_2 : Checker.HttpVersion.HTTP_1_1,
+              false,
+              List.of(Checks.url("/", null)),
+              "X-Weight");
+      engine.apply(List.of(new CheckTarget(Checks.id(443, 0), check)));
+      try (var connection = (SSLSocket) socket.accept()) {
+        connection.setHandshakeApplicationProtocolSelector((_, _) -> http2 ? "h2" : "");
+        String _ = LoopbackServer.head(connection);
+        connection.getOutputStream().write(answer.getBytes(StandardCharsets.ISO_8859_1));
+        CheckResult result = recorder.first();
+        assertThat(result.evidence()).isEqualTo("HTTP 200, X-Weight: 30%");
+        assertThat(result.report().text()).isEqualTo("30%");
+      }
+    }
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
   void bothVersionsTheServerNameAndOneSessionUntilATryFails(String version) throws Exception {
     var names = new ConcurrentLinkedQueue<String>();

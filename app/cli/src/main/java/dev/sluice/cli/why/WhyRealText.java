@@ -61,7 +61,8 @@ final class WhyRealText {
         .append(p.signs().isEmpty() ? "" : ", but clients are affected")
         .append('\n')
         .append(TroubleText.paragraphs(p.signs(), "  ! "));
-    if (r.weightSource() != null || r.checks().stream().anyMatch(CheckDetail::ofAgent)) {
+    boolean asksAgent = r.checks().stream().anyMatch(CheckDetail::ofAgent);
+    if (r.weightSource() != null || (asksAgent && r.drain() == null && !r.state().isTakenOut())) {
       text.append("    source of the weight: ")
           .append(Objects.requireNonNullElse(r.weightSource(), "the configuration"))
           .append('\n');

@@ -201,7 +201,7 @@ final class Pools {
     if (waitingChanged
         || (differs && !pool.finishing().equals(step.pool().finishing()))
         || !step.events().isEmpty()
-        || (differs && !pool.withdrawn().equals(step.pool().withdrawn()))
+        || (differs && !pool.selfDrained().equals(step.pool().selfDrained()))
         || (differs && input instanceof PoolInput.Tick)) {
       needsTable.run();
     } else if (differs) {

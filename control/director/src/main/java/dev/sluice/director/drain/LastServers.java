@@ -101,25 +101,31 @@ public record LastServers(@Nullable String refusal, @Nullable String warning) {
   private static Optional<String> warning(
       String label, PoolStatus service, List<PoolStatus.Real> left, Set<RealKey> leaving) {
     String sorry = "the sorry server gets its new clients";
-    if (left.isEmpty()) {
+    long weight =
+        service.reals().stream()
+            .filter(r -> r.alive() && !leaving.contains(r.key()))
+            .mapToLong(PoolStatus.Real::checkedWeight)
+            .sum();
+    if (weight == 0) {
       return Optional.of(
           "warning: this takes out the last healthy server of "
               + label
               + ": "
               + (service.sorry() == null ? "new clients are not served" : sorry));
     }
-    long weight =
-        service.reals().stream()
-            .filter(r -> r.alive() && !leaving.contains(r.key()))
-            .mapToLong(PoolStatus.Real::checkedWeight)
-            .sum();
-    return service.quorumUp() && weight < service.quorum() - service.hysteresis()
+    if (service.quorumUp() && weight < service.quorum() - service.hysteresis()) {
+      return Optional.of(
+          "warning: this takes "
+              + label
+              + " below its quorum of "
+              + service.quorum()
+              + (service.sorry() == null ? "" : ": " + sorry));
+    }
+    return left.isEmpty()
         ? Optional.of(
-            "warning: this takes "
+            "warning: this leaves "
                 + label
-                + " below its quorum of "
-                + service.quorum()
-                + (service.sorry() == null ? "" : ": " + sorry))
+                + " only servers that have drained themselves: they get its new clients")
         : Optional.empty();
   }
 }

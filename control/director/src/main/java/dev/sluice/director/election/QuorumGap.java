@@ -60,24 +60,9 @@ record QuorumGap(boolean lost, long roundNanos) {
         Duration whileDown = pace.rhythm() == null ? null : pace.rhythm().whileDown();
         long pause =
             Math.max(pace.delayLoop().toNanos(), whileDown == null ? 0 : whileDown.toNanos());
-        longest = Math.max(longest, pause + timeout(checker).toNanos());
+        longest = Math.max(longest, pause + checker.timeout().toNanos());
       }
     }
     return longest + MARGIN_NANOS;
-  }
-
-  private static Duration timeout(Checker checker) {
-    return switch (checker) {
-      case Checker.Tcp tcp -> tcp.connection().timeout();
-      case Checker.Http http -> http.connection().timeout();
-      case Checker.Greeting greeting -> greeting.connection().timeout();
-      case Checker.Smtp smtp -> smtp.hosts().getFirst().timeout();
-      case Checker.Dns dns -> dns.connection().timeout();
-      case Checker.Udp udp -> udp.connection().timeout();
-      case Checker.Ping ping -> ping.connection().timeout();
-      case Checker.Agent agent -> agent.connection().timeout();
-      case Checker.Misc misc -> misc.timeout();
-      case Checker.FileValue _ -> Duration.ZERO;
-    };
   }
 }

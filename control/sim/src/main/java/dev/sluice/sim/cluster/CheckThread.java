@@ -13,7 +13,6 @@ import dev.sluice.check.ProbeReport;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.director.port.Input;
 import java.net.InetAddress;
-import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -101,20 +100,7 @@ final class CheckThread implements CheckListener {
   }
 
   private static long timeoutNanos(Checker checker) {
-    Duration timeout =
-        switch (checker) {
-          case Checker.Tcp tcp -> tcp.connection().timeout();
-          case Checker.Http http -> http.connection().timeout();
-          case Checker.Greeting greeting -> greeting.connection().timeout();
-          case Checker.Smtp smtp -> smtp.hosts().getFirst().timeout();
-          case Checker.Dns dns -> dns.connection().timeout();
-          case Checker.Udp udp -> udp.connection().timeout();
-          case Checker.Ping ping -> ping.connection().timeout();
-          case Checker.Agent agent -> agent.connection().timeout();
-          case Checker.Misc misc -> misc.timeout();
-          case Checker.FileValue _ -> Duration.ZERO;
-        };
-    return Math.max(Scheduler.MILLI, timeout.toNanos());
+    return Math.max(Scheduler.MILLI, checker.timeout().toNanos());
   }
 
   private final class Check implements CheckCycle.Driver {

@@ -75,19 +75,6 @@ public record Delays(long checks, long lease, long announcing) {
 
   /** How long a check waits for a server that is silent. */
   private static long timeout(Checker checker) {
-    Duration timeout =
-        switch (checker) {
-          case Checker.Tcp tcp -> tcp.connection().timeout();
-          case Checker.Http http -> http.connection().timeout();
-          case Checker.Greeting greeting -> greeting.connection().timeout();
-          case Checker.Smtp smtp -> smtp.hosts().getFirst().timeout();
-          case Checker.Dns dns -> dns.connection().timeout();
-          case Checker.Udp udp -> udp.connection().timeout();
-          case Checker.Ping ping -> ping.connection().timeout();
-          case Checker.Agent agent -> agent.connection().timeout();
-          case Checker.Misc misc -> misc.timeout();
-          case Checker.FileValue _ -> Duration.ZERO;
-        };
-    return Math.max(ANSWER, timeout.toNanos());
+    return Math.max(ANSWER, checker.timeout().toNanos());
   }
 }

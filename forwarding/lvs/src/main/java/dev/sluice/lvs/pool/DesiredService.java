@@ -111,7 +111,8 @@ final class DesiredService {
     if (m.use() == NodeChoice.Use.CHOSEN && !reserve) {
       return real(m, m.config().weight());
     }
-    if ((m.waiting() || m.withdrawn() || m.use() == NodeChoice.Use.AVOIDED || m.lacksProxy())
+    boolean withdrawn = quorum.failOpen() ? m.withdrawn() : m.drainsItself();
+    if ((m.waiting() || withdrawn || m.use() == NodeChoice.Use.AVOIDED || m.lacksProxy())
         && m.unusable() == null) {
       return real(m, 0).as(Lost.DRAINED);
     }

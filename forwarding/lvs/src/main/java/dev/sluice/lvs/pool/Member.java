@@ -151,9 +151,18 @@ record Member(
             nowNanos);
   }
 
-  /** Whether it has drained itself. */
+  /** Whether its own report keeps new clients away. */
   boolean withdrawn() {
     return reported != null && reported.withdraws();
+  }
+
+  /**
+   * Whether it is {@link #withdrawn} and keeps its connections. After {@code drain} and {@code
+   * maint} a failed check is expected. After {@code 0%} or {@code down} it is a failure as any
+   * other: the server may have crashed, and nobody would end its drain.
+   */
+  boolean drainsItself() {
+    return reported != null && withdrawn() && (reported.report().announcesWork() || !failed());
   }
 
   /** Whether a check has passed only because it tolerates a closed port. */

@@ -100,12 +100,12 @@ final class ReportedWeights {
         : one.withdrawal().compareTo(other.withdrawal()) > 0;
   }
 
-  /** Where a server's weight comes from, for people; null: from the configuration. */
+  /** Where a server's weight comes from, for people; null: the configuration, or a drain. */
   static @Nullable String source(Member m) {
     Reported reported = m.reported();
     Integer replaced = m.config().replacedWeight();
-    if (m.config().admin() != null) {
-      return reported == null ? null : "an operator's drain; " + reported.text();
+    if (m.config().admin() != null || m.use() != NodeChoice.Use.AS_CHECKED) {
+      return null;
     }
     var parts = new StringJoiner("; ");
     if (replaced != null) {

@@ -221,9 +221,12 @@ public final class ServicePool {
     return members.stream().filter(Member::waiting).map(Member::key).collect(Collectors.toSet());
   }
 
-  /** The servers that have drained themselves. */
-  public Set<RealKey> withdrawn() {
-    return members.stream().filter(Member::withdrawn).map(Member::key).collect(Collectors.toSet());
+  /** The servers that have drained themselves, and keep their connections. */
+  public Set<RealKey> selfDrained() {
+    return members.stream()
+        .filter(Member::drainsItself)
+        .map(Member::key)
+        .collect(Collectors.toSet());
   }
 
   /** The servers that are down, and that only {@code lost_server graceful} keeps in the table. */
@@ -255,7 +258,7 @@ public final class ServicePool {
     return members.stream()
         .filter(m ->
             m.waiting()
-                || m.withdrawn()
+                || m.drainsItself()
                 || m.config().admin() != null
                 || m.use() == NodeChoice.Use.AVOIDED)
         .collect(

@@ -85,7 +85,7 @@ class ReportedWeightsTest extends PoolFixture {
   void aDrainedServerKeepsItsConnectionsEvenIfItsCheckFails() {
     start();
     assertThat(says(1, percent(50))).isEqualTo("w1=5");
-    assertThat(says(2, DOWN)).isEqualTo("w2=0");
+    assertThat(says(2, DRAIN)).isEqualTo("w2=0");
     assertThat(states()).isEqualTo("up unchecked draining unchecked");
     assertThat(source(1)).isEqualTo("AGENT_CHECK 10.0.0.8:5555 says '50%'");
     assertThat(down(2)).isEqualTo("down2");
@@ -94,6 +94,25 @@ class ReportedWeightsTest extends PoolFixture {
     assertThat(pool.kept()).containsEntry(key(2), false);
     says(2, READY);
     assertThat(table()).isEqualTo("1:5 3:10");
+  }
+
+  @Test
+  void aServerThatFailsAfterDownOrWeightZeroIsLost() {
+    for (WeightReport last : List.of(DOWN, percent(0))) {
+      setup.inhibit = false;
+      start();
+      says(2, last);
+      assertThat(pool.desired().reals().get(1).lost()).isEqualTo(Lost.DRAINED);
+      down(2);
+      assertThat(table()).isEqualTo("1:10 3:10");
+      up(2);
+      assertThat(table()).isEqualTo("1:10 2:0 3:10");
+      setup.inhibit = true;
+      start();
+      says(2, last);
+      down(2);
+      assertThat(pool.desired().reals().get(1).lost().isDrained()).isFalse();
+    }
   }
 
   @Test
@@ -123,6 +142,16 @@ class ReportedWeightsTest extends PoolFixture {
     says(1, new WeightReport(new Weight(20, false), Mode.READY, false));
     override(1, real -> real.in(AdminState.DRAIN));
     assertThat(table()).isEqualTo("1:0 2:10 3:10");
+    assertThat(pool.status().reals().getFirst().weightSource()).isNull();
+  }
+
+  @Test
+  void aReloadThatRemovesTheAgentEndsItsDrain() {
+    start();
+    says(1, DRAIN);
+    setup.agents = false;
+    assertThat(feed(SampleInputs.reconfigured(setup.service()))).isEqualTo("w1=10");
+    assertThat(table()).isEqualTo("1:10 2:10 3:10");
   }
 
   @Test

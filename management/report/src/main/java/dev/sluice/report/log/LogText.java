@@ -374,7 +374,8 @@ public final class LogText {
                   + e.cause());
       case PoolEvent.WeightChanged e ->
           say(
-              Level.INFO,
+              // An agent that reports its load has another weight in every answer.
+              e.cause() != null && e.before() > 0 && e.after() > 0 ? Level.DEBUG : Level.INFO,
               service(e.service(), names)
                   + ": weight of "
                   + real(e.real(), names)

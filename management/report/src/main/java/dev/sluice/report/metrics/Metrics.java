@@ -23,7 +23,6 @@ import dev.sluice.check.DurationHistogram;
 import dev.sluice.check.EngineLoad;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
-import dev.sluice.report.status.CheckLabels;
 import dev.sluice.report.status.ServiceSnapshot;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -362,9 +361,7 @@ public final class Metrics {
       labels.back(real);
       // Two checks of a server may be alike in everything but their place.
       ofChecks.add(
-          labels
-              .add("check", CheckLabels.keyword(c.last().checker()))
-              .add("index", Integer.toString(i)),
+          labels.add("check", c.last().checker().keyword()).add("index", Integer.toString(i)),
           CheckState.valueOf(c.last().phase().name()).isDown() ? 0 : 1,
           c.runs(),
           c.failed(),

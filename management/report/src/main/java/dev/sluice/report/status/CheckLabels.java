@@ -4,14 +4,9 @@ import dev.sluice.config.SecretKeywords;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.linux.Addresses;
 
-/** Says in a word what kind of check one is, and in a line what it asks. */
-public final class CheckLabels {
+/** Says in a line what a check asks. */
+final class CheckLabels {
   private CheckLabels() {}
-
-  /** As it stands in the configuration: {@code TCP_CHECK}. */
-  public static String keyword(Checker checker) {
-    return checker.keyword();
-  }
 
   static String text(Checker checker) {
     return switch (checker) {

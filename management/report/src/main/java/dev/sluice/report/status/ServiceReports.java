@@ -118,7 +118,7 @@ final class ServiceReports {
     }
     var last = decisive.last();
     return new StatusReport.Check(
-        CheckLabels.keyword(last.checker()),
+        last.checker().keyword(),
         last.up(),
         last.evidence(),
         Math.round(last.durationNanos() / 1e3) / 1e3,
@@ -151,7 +151,7 @@ final class ServiceReports {
       changes.add(new StatusReport.CheckChange(times.iso(c.atNanos()), c.up(), c.evidence()));
     }
     return new StatusReport.CheckDetail(
-        CheckLabels.keyword(last.checker()),
+        last.checker().keyword(),
         CheckLabels.text(last.checker()),
         CheckState.valueOf(last.phase().name()),
         outcome != null && outcome.passed(),

@@ -213,7 +213,7 @@ final class ServerTable {
         .column(48, check(c -> Values.micros(c.pace().delayBeforeRetry())))
         .column(49, check(c -> Values.micros(c.pace().warmup())))
         .column(50, check(c -> Values.micros(c.pace().delayLoop())))
-        .column(51, check(c -> Values.micros(ServiceRow.timeout(c))));
+        .column(51, check(c -> Values.micros(c.timeout())));
   }
 
   private static Optional<Checker> first(RealServer of) {

@@ -6,7 +6,6 @@ import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.snmp.subject.Subject.Service;
 import dev.sluice.snmp.subject.Subject.ServiceState;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -40,21 +39,6 @@ record ServiceRow(State state, int place) {
 
   Stream<Checker> checks() {
     return config().realServers().stream().map(RealServer::checkers).flatMap(List::stream);
-  }
-
-  static Duration timeout(Checker of) {
-    return switch (of) {
-      case Checker.Tcp tcp -> tcp.connection().timeout();
-      case Checker.Http http -> http.connection().timeout();
-      case Checker.Greeting greeting -> greeting.connection().timeout();
-      case Checker.Smtp smtp -> smtp.hosts().getFirst().timeout();
-      case Checker.Dns dns -> dns.connection().timeout();
-      case Checker.Udp udp -> udp.connection().timeout();
-      case Checker.Ping ping -> ping.connection().timeout();
-      case Checker.Agent agent -> agent.connection().timeout();
-      case Checker.Misc misc -> misc.timeout();
-      case Checker.FileValue _ -> Duration.ZERO;
-    };
   }
 
   /** That of the first check that has one. */

@@ -153,7 +153,7 @@ final class ServiceTable {
         .column(64, check(c -> Values.micros(c.pace().delayLoop())))
         .column(65, check(c -> Values.micros(c.pace().delayBeforeRetry())))
         .column(66, check(c -> Values.micros(c.pace().warmup())))
-        .column(67, check(c -> Values.micros(ServiceRow.timeout(c))));
+        .column(67, check(c -> Values.micros(c.timeout())));
   }
 
   private static Function<ServiceRow, @Nullable Value> check(Function<Checker, Value> value) {

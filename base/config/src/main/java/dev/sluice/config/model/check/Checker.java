@@ -33,6 +33,22 @@ public sealed interface Checker {
     };
   }
 
+  /** How long a try waits for a connection, an answer or a script; zero for a file. */
+  default Duration timeout() {
+    return switch (this) {
+      case Tcp c -> c.connection.timeout;
+      case Http c -> c.connection.timeout;
+      case Greeting c -> c.connection.timeout;
+      case Smtp c -> c.hosts.getFirst().timeout;
+      case Dns c -> c.connection.timeout;
+      case Udp c -> c.connection.timeout;
+      case Ping c -> c.connection.timeout;
+      case Agent c -> c.connection.timeout;
+      case Misc c -> c.timeout;
+      case FileValue _ -> Duration.ZERO;
+    };
+  }
+
   /** The same check with other connections. */
   default Checker withConnections(UnaryOperator<Connection> change) {
     return switch (this) {

@@ -48,12 +48,17 @@ public record WeightReport(@Nullable Weight weight, @Nullable Mode mode, @Nullab
         down != null ? down : earlier.down);
   }
 
+  /** Whether it says {@code drain} or {@code maint}. */
+  public boolean announcesWork() {
+    return mode != null && mode != Mode.READY;
+  }
+
   /** Its gravest reason against new clients. */
   public Withdrawal withdrawal() {
     if (down != null && down) {
       return Withdrawal.DOWN;
     }
-    if (mode != null && mode != Mode.READY) {
+    if (announcesWork()) {
       return mode == Mode.MAINT ? Withdrawal.MAINT : Withdrawal.DRAIN;
     }
     return weight != null && weight.value == 0 ? Withdrawal.ZERO_WEIGHT : Withdrawal.NONE;

@@ -11,9 +11,6 @@ import java.time.Duration;
 
 /** The keywords of AGENT_CHECK. */
 final class AgentCheckKeywords {
-  /** A server that drains itself gets clients from a new daemon until its agent is asked. */
-  private static final Duration LONGEST_WARMUP = Duration.ofSeconds(2);
-
   static final Block<Values> ROWS = Block.part();
 
   private static final Setting<String> SEND =
@@ -28,8 +25,7 @@ final class AgentCheckKeywords {
   /** The check. No try of it fails, so it has no retries, and never starts down. */
   static Checker build(Values c, Checker.Connection connection) {
     Duration loop = c.get(DELAY_LOOP);
-    Duration warmup = loop.compareTo(LONGEST_WARMUP) < 0 ? loop : LONGEST_WARMUP;
     return new Checker.Agent(
-        connection, c.find(SEND), new Checker.Pace(loop, 0, Duration.ofSeconds(1), warmup, false));
+        connection, c.find(SEND), new Checker.Pace(loop, 0, Duration.ofSeconds(1), loop, false));
   }
 }
