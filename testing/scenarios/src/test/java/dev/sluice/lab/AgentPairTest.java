@@ -66,15 +66,20 @@ class AgentPairTest {
     header.set("maint");
     awaitWeights(pair.both(), 0, 100);
     pair.b.awaitOutput(
-        "why real " + SECOND_SERVER, "the header X-Weight says 'maint', but no other server");
+        "why real " + SECOND_SERVER, "the header X-Weight reported 'maint', but no other server");
+    pair.b.awaitOutput("status", "reported '50% down'", "but no other server");
+    pair.b.awaitOutput("why service " + VIP + ":80", "wants no new clients", "but no other server");
     agent.set("up drain\n");
     header.set("drain");
     awaitWeights(pair.both(), 50, 100);
     header.set("20");
     awaitWeights(pair.both(), 0, 20);
+    assertThat(pair.b.verb("undrain", "real", FIRST_SERVER).err()).contains("has drained itself");
+    assertThat(pair.b.verb("drain", "real", SECOND_SERVER, "--dry-run").err())
+        .contains("only servers that have drained themselves");
     agent.set("");
     pair.b.awaitOutput(
-        "why real " + FIRST_SERVER, "says '50% drain'", "ignored: closed without an answer");
+        "why real " + FIRST_SERVER, "reported '50% drain'", "ignored: closed without an answer");
 
     pair.awaitInSync(SECOND_SERVER);
     pair.a.process().terminate(Lab.PATIENCE);

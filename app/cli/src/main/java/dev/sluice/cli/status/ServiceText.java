@@ -18,6 +18,7 @@ import dev.sluice.api.why.WhyService;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.cli.text.TroubleText;
+import dev.sluice.config.model.check.WeightReport;
 import dev.sluice.linux.ObjectNames;
 import java.io.PrintStream;
 import java.time.Instant;
@@ -191,6 +192,12 @@ public final class ServiceText {
         + (s.byHand() ? "  added with ipvsadm" : "");
   }
 
+  /** Whether a server has drained itself, or would have if it were not the last one. */
+  public static boolean asksForDrain(Real r) {
+    String source = r.weightSource();
+    return r.drainsItself() || (source != null && source.endsWith(WeightReport.SPARED));
+  }
+
   /** Why a server is paused, before the last result of its check; empty if that says it. */
   public static String pause(Real r) {
     String reason = r.pauseReason();
@@ -264,6 +271,7 @@ public final class ServiceText {
         TroubleText.ofReal(signs, endpoint(r.address(), r.port()))
             + (ServerTrouble.awaitsFirstCheck(r) ? "waits for a check to pass; " : "")
             + (r.reserve() ? "at another site, in reserve; " : "")
+            + (asksForDrain(r) ? r.weightSource() + "; " : "")
             + pause(r);
     String seen = check == null ? "not checked" : evidence(check);
     if (wide) {

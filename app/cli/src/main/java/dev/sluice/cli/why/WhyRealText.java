@@ -91,6 +91,9 @@ final class WhyRealText {
       text.append(
           "    it has drained itself and gets no new clients; %d active and %d inactive connections are left%n"
               .formatted(r.active(), r.inactive()));
+      text.append(
+          "    'drain' and 'maint' last until it reports 'ready', and 'down' until 'up'; 'sluice set real %s weight N' overrides its reports%n"
+              .formatted(Addresses.endpoint(r.address(), r.port())));
     } else if (r.drain() != null || draining || r.state() == ServerCondition.MAINTENANCE) {
       text.append(
           ("    it is drained and gets no new clients; %d active and %d inactive"

@@ -115,10 +115,13 @@ final class WhyServiceText {
                 + "; 'sluice trace' shows the clients\n");
   }
 
-  /** The paused servers, and those whose clients went to others. */
+  /** The servers that are paused or drain themselves, and those whose clients went to others. */
   private static String redispatch(Service s) {
     var text = new StringBuilder();
     for (var r : s.reals()) {
+      if (ServiceText.asksForDrain(r)) {
+        text.append("  %s wants no new clients: %s\n".formatted(r.label(), r.weightSource()));
+      }
       if (r.pauseReason() != null) {
         text.append("  %s is paused: %s\n".formatted(r.label(), r.pauseReason()));
       }

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * Judges changes by the servers that they leave for new clients.
  *
  * @param refusal a change would leave fewer than its {@code keep}; null: none would
- * @param warning a service loses its last server or its quorum; null: none does
+ * @param warning a service loses its last server or its quorum, or an undrain has no effect; null:
+ *     neither
  */
 public record LastServers(@Nullable String refusal, @Nullable String warning) {
   /** So many services are named in a warning. */
@@ -44,7 +45,15 @@ public record LastServers(@Nullable String refusal, @Nullable String warning) {
       Function<VirtualServer.Key, @Nullable ServicePool> pools) {
     Map<VirtualServer.Key, Set<RealKey>> leaving = new LinkedHashMap<>();
     Map<VirtualServer.Key, Integer> keep = new HashMap<>();
+    var warnings = new ArrayList<String>();
     for (ServiceChange change : changes) {
+      if (change.operation() == ServiceChange.Operation.UNDRAIN) {
+        selfDrained(ServerSelection.of(plan.pools(), change.service(), change.real()), pools)
+            .ifPresent(server ->
+                warnings.add(
+                    "warning: %s has drained itself, which undrain does not end; see 'sluice why real %s'"
+                        .formatted(server, server)));
+      }
       if (takesOut(change)) {
         for (ServerUse.ServerId id :
             ServerSelection.of(plan.pools(), change.service(), change.real())) {
@@ -54,7 +63,6 @@ public record LastServers(@Nullable String refusal, @Nullable String warning) {
       }
     }
     var names = new NameLookup(plan);
-    var warnings = new ArrayList<String>();
     for (var entry : leaving.entrySet()) {
       ServicePool pool = pools.apply(entry.getKey());
       if (pool == null) {
@@ -86,6 +94,20 @@ public record LastServers(@Nullable String refusal, @Nullable String warning) {
             ? null
             : String.join("\n", warnings.subList(0, Math.min(NAMED, warnings.size())))
                 + (more > 0 ? "\nwarning: the same is true of " + more + " more services" : ""));
+  }
+
+  /** The first of these servers that has drained itself. */
+  private static Optional<RealKey> selfDrained(
+      List<ServerUse.ServerId> servers, Function<VirtualServer.Key, @Nullable ServicePool> pools) {
+    Map<VirtualServer.Key, Set<RealKey>> drained = new HashMap<>();
+    for (ServerUse.ServerId id : servers) {
+      ServicePool pool = pools.apply(id.service());
+      if (pool != null
+          && drained.computeIfAbsent(id.service(), _ -> pool.selfDrained()).contains(id.server())) {
+        return Optional.of(id.server());
+      }
+    }
+    return Optional.empty();
   }
 
   private static boolean takesOut(ServiceChange change) {

@@ -78,13 +78,14 @@ public final class OverrideText {
       return "is removed";
     }
     var parts = new ArrayList<String>();
-    if (before.weight() != after.weight()) {
-      parts.add("has weight " + after.weight() + " instead of " + before.weight());
-    } else if ((before.replacedWeight() == null) != (after.replacedWeight() == null)) {
+    boolean reports = after.checkers().stream().anyMatch(c -> c.reporter() != null);
+    if (reports && (before.replacedWeight() == null) != (after.replacedWeight() == null)) {
       parts.add(
           after.replacedWeight() == null
               ? "has the weight that it reports again"
               : "has weight " + after.weight() + ", whatever it reports");
+    } else if (before.weight() != after.weight()) {
+      parts.add("has weight " + after.weight() + " instead of " + before.weight());
     }
     AdminState admin = after.admin();
     if (admin != before.admin()) {

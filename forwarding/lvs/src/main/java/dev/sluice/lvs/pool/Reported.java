@@ -31,13 +31,13 @@ record Reported(Checker by, WeightReport report, Effect effect) {
     return withdraws() ? 0 : report.servingWeight(base);
   }
 
-  /** {@code AGENT_CHECK 192.0.2.21:5555 says '50%'}. */
+  /** {@code AGENT_CHECK 192.0.2.21:5555 reported '50%'}. */
   String text() {
-    String says = by.reporter() + " says '" + report.text() + "'";
+    String said = by.reporter() + " reported '" + report.text() + "'";
     return switch (effect) {
-      case APPLIED -> says;
-      case SPARED -> says + ", but no other server can take its clients";
-      case OVERRIDDEN -> says + ", which is ignored";
+      case APPLIED -> said;
+      case SPARED -> said + ", " + WeightReport.SPARED;
+      case OVERRIDDEN -> said + ", which is ignored";
     };
   }
 }

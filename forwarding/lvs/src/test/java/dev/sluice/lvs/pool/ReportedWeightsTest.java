@@ -87,7 +87,7 @@ class ReportedWeightsTest extends PoolFixture {
     assertThat(says(1, percent(50))).isEqualTo("w1=5");
     assertThat(says(2, DRAIN)).isEqualTo("w2=0");
     assertThat(states()).isEqualTo("up unchecked draining unchecked");
-    assertThat(source(1)).isEqualTo("AGENT_CHECK 10.0.0.8:5555 says '50%'");
+    assertThat(source(1)).isEqualTo("AGENT_CHECK 10.0.0.8:5555 reported '50%'");
     assertThat(down(2)).isEqualTo("down2");
     assertThat(table()).isEqualTo("1:5 2:0 3:10");
     assertThat(pool.desired().reals().get(1).lost()).isEqualTo(Lost.DRAINED);
@@ -122,7 +122,7 @@ class ReportedWeightsTest extends PoolFixture {
     says(2, DOWN);
     assertThat(says(3, DRAIN)).isEqualTo("w1=10");
     assertThat(table()).isEqualTo("1:10 2:0 3:10");
-    assertThat(source(3)).endsWith("says 'drain', but no other server can take its clients");
+    assertThat(source(3)).endsWith("reported 'drain', but no other server can take its clients");
     down(1);
     down(3);
     assertThat(table()).isEqualTo("1:0 2:10 3:0");

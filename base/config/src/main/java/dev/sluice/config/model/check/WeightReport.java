@@ -16,6 +16,9 @@ public record WeightReport(@Nullable Weight weight, @Nullable Mode mode, @Nullab
   /** HAProxy's highest weight. */
   public static final int MOST_WEIGHT = 256;
 
+  /** Ends the source of a weight if the server wants no clients; the commands look for it. */
+  public static final String SPARED = "but no other server can take its clients";
+
   /** A weight, or a percentage of the configured one. */
   public record Weight(int value, boolean percent) {}
 
