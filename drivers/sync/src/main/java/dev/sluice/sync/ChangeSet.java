@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -90,7 +91,9 @@ public record ChangeSet(Map<Item, SharedChange> byItem) {
     Map<Long, ChangeVersion> related = new HashMap<>();
     Map<String, ChangeVersion> byHost = new HashMap<>();
     BinaryOperator<ChangeVersion> later = BinaryOperator.maxBy(Comparator.naturalOrder());
+    Set<String> sites = new HashSet<>(Set.of(Item.ANY));
     for (SharedChange change : all()) {
+      sites.add(change.item().site());
       if (promises || change.terms().keep() > 0) {
         related.merge(change.version().origin(), change.version(), later);
       }
@@ -99,8 +102,6 @@ public record ChangeSet(Map<Item, SharedChange> byItem) {
       }
     }
     var next = new LinkedHashMap<>(byItem);
-    Set<String> sites = new HashSet<>(Set.of(Item.ANY));
-    byItem.keySet().forEach(item -> sites.add(item.site()));
     values.forEach((item, value) -> {
       var earlier = new ArrayList<>(overlapping(next, sites, item));
       earlier.addAll(related.values());
@@ -133,10 +134,16 @@ public record ChangeSet(Map<Item, SharedChange> byItem) {
 
   /** With the changes that another director knows; this very object if none of them is new. */
   public ChangeSet merged(Collection<SharedChange> others) {
+    return merged(others, _ -> true);
+  }
+
+  /** The same; {@code valid} says which of the items that this set lacks are taken. */
+  public ChangeSet merged(Collection<SharedChange> others, Predicate<Item> valid) {
     Map<Item, SharedChange> next = null;
     for (SharedChange other : others) {
       SharedChange known = decisive(next == null ? byItem : next, other.item());
-      if (known == null || other.beats(known) || restoresTerms(other, known)) {
+      boolean wins = known == null || other.beats(known) || restoresTerms(other, known);
+      if (wins && (byItem.containsKey(other.item()) || valid.test(other.item()))) {
         next = next == null ? new LinkedHashMap<>(byItem) : next;
         next.put(other.item(), other);
       }
@@ -154,7 +161,8 @@ public record ChangeSet(Map<Item, SharedChange> byItem) {
 
   /** Drops the changes that a wider one has replaced, and the oldest tombstones. */
   private static ChangeSet compacted(Map<Item, SharedChange> all) {
-    all.values().removeIf(change -> !change.equals(decisive(all, change.item())));
+    all.values()
+        .removeIf(c -> c.item().aspect() == Aspect.ADMIN && !c.equals(decisive(all, c.item())));
     List<SharedChange> tombstones =
         all.values().stream()
             .filter(c -> c.value() == null && c.item().aspect() != Aspect.BLOCK)
@@ -196,19 +204,21 @@ public record ChangeSet(Map<Item, SharedChange> byItem) {
   /** The changes of this set that have lost in a later one, against a different value. */
   public Set<Conflict> conflicts(ChangeSet later) {
     Set<Conflict> found = new LinkedHashSet<>();
-    for (ChangeSet set : List.of(this, later)) {
-      for (Item item : set.byItem.keySet()) {
-        SharedChange loser = decisive(item);
-        SharedChange winner = later.decisive(item);
-        if (loser != null
-            && winner != null
-            && !Objects.equals(loser.value(), winner.value())
-            && winner.beats(loser)
-            && winner.version().conflictsWith(loser.version())) {
-          found.add(new Conflict(loser, winner));
-        }
-      }
-    }
+    // An item that only the later set has can have a loser here only if that is a wider drain.
+    Stream.concat(
+            byItem.keySet().stream(),
+            later.byItem.keySet().stream().filter(item -> item.aspect() == Aspect.ADMIN))
+        .forEach(item -> {
+          SharedChange loser = decisive(item);
+          SharedChange winner = later.decisive(item);
+          if (loser != null
+              && winner != null
+              && !Objects.equals(loser.value(), winner.value())
+              && winner.beats(loser)
+              && winner.version().conflictsWith(loser.version())) {
+            found.add(new Conflict(loser, winner));
+          }
+        });
     return found;
   }
 }

@@ -55,6 +55,13 @@ class HttpTest {
     return Json.parse(answer.substring(0, answer.length() - 3));
   }
 
+  /** Posts one change: its operation and further fields, with single quotes. */
+  private static String change(Director director, String token, String fields) {
+    String body = ("{'changes':[{'operation':" + fields + "}]}").replace('\'', '"');
+    return ask(
+        director, "-H", "Authorization: Bearer " + token, "-d", body, HERE + "/api/v1/changes");
+  }
+
   @Test
   void answersAreAsDescribed(Lab lab) {
     Director director =
@@ -73,6 +80,13 @@ class HttpTest {
 
     String token = director.verb("token", "make", "test").orThrow().strip();
     String _ = director.verb("drain", "real", "192.0.2.1").orThrow();
+    String admin = director.verb("token", "make", "admin", "--admin").orThrow().strip();
+    String block =
+        "'block','network':'198.51.100.0/24','service':'192.0.2.10','deadline_seconds':600";
+    assertThat(change(director, token, block)).endsWith("403");
+    assertThat(change(director, admin, block + ",'real':'192.0.2.1'")).endsWith("400");
+    assertThat(change(director, admin, "'block','network':'0.0.0.0/0'")).endsWith("409");
+    assertThat(change(director, admin, block)).endsWith("200");
     var schema = new Schema(json(director, token, "/api/v1/openapi.json"));
     for (String[] path :
         new String[][] {
@@ -86,6 +100,7 @@ class HttpTest {
           {"/api/v1/why/{kind}/{name}", "/api/v1/why/service/192.0.2.10"},
           {"/api/v1/why/{kind}/{name}", "/api/v1/why/real/192.0.2.1"},
           {"/api/v1/connections", "/api/v1/connections"},
+          {"/api/v1/blocks", "/api/v1/blocks"},
           {"/api/v1/which", "/api/v1/which?client=198.51.100.7&service=192.0.2.10:80"},
           {"/api/v1/events", "/api/v1/events?since=0"},
           {"/api/v1/trace", "/api/v1/trace?seconds=0"}
@@ -93,6 +108,11 @@ class HttpTest {
       assertThat(schema.faults(path[0], json(director, token, path[1]))).as(path[1]).isEmpty();
     }
     assertThat(json(director, token, "/api/v1/services").get("services").items()).hasSize(1);
+    assertThat(json(director, token, "/api/v1/blocks").get("blocks").items())
+        .map(one -> one.get("network").text() + " " + one.get("by").text())
+        .containsExactly("198.51.100.0/24 token admin");
+    assertThat(change(director, admin, "'unblock','network':'198.51.100.0/24'")).endsWith("200");
+    assertThat(json(director, token, "/api/v1/blocks").get("blocks").items()).isEmpty();
 
     assertThat(ask(director, "-H", "Authorization: Bearer " + token, HERE + "/api/v1/which"))
         .endsWith("400");

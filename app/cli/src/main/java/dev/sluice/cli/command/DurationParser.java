@@ -1,5 +1,6 @@
 package dev.sluice.cli.command;
 
+import dev.sluice.api.input.ChangeReader;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.regex.Matcher;
@@ -8,7 +9,7 @@ import java.util.regex.Pattern;
 /** Lengths of time and shares as typed. */
 public final class DurationParser {
   private static final Pattern SPAN = Pattern.compile("(\\d{1,6}(?:\\.\\d{1,9})?)(us|ms|s|m|h)");
-  private static final Pattern LONG_SPAN = Pattern.compile("([1-9]\\d{0,8})([smhd])");
+  private static final Pattern LONG_SPAN = Pattern.compile("([1-9]\\d{0,11})([smhd])");
   private static final Pattern SHARE = Pattern.compile("(\\d{1,3}(?:\\.\\d{1,6})?)%");
   private static final BigDecimal HUNDRED = BigDecimal.valueOf(100);
 
@@ -49,7 +50,12 @@ public final class DurationParser {
           case "h" -> 3_600;
           default -> 86_400;
         };
-    return Long.parseLong(matcher.group(1)) * unit;
+    long seconds = Long.parseLong(matcher.group(1)) * unit;
+    if (seconds > ChangeReader.MAX_DEADLINE_SECONDS) {
+      throw CommandException.usage(
+          where + ": '" + text + "' is too long: leave the option out to mean for ever");
+    }
+    return seconds;
   }
 
   /** {@code 5%}, as 0.05. */

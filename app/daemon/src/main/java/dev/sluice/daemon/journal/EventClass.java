@@ -15,6 +15,8 @@ enum EventClass {
   PROBLEMS,
   /** Moved connections, which clients can cause. */
   REDISPATCHES,
+  /** Blocks of clients, which scripts make all day. */
+  BLOCKS,
   OTHER;
 
   /** The most events of one class that the daemon answers with. */
@@ -25,6 +27,7 @@ enum EventClass {
       case "vrrp_state_changed", "vrrp_resumed", "vrrp_instance_stopped" ->
           "MASTER".equals(event.before()) || "MASTER".equals(event.after()) ? FAILOVERS : OTHER;
       case "redispatched" -> REDISPATCHES;
+      case "blocks_changed" -> BLOCKS;
       case "announce_changed" -> ROUTES;
       case "problem_began", "problem_changed", "problem_ended" -> PROBLEMS;
       case Event.PLANE_CHANGED -> SERVICES;

@@ -118,19 +118,23 @@ public final class OverrideKeeper {
 
   /** Begins to write the file. */
   public void store(Effect.StoreOverrides next) {
+    store.keepResultOf(() -> text(next));
+  }
+
+  /** Megabytes, with thousands of blocks; null: there is nothing to store. */
+  private static @Nullable String text(Effect.StoreOverrides next) {
     Overrides overrides = next.overrides();
     List<SharedChange> shared = next.shared();
     List<StoredChange> changes =
         shared.isEmpty() ? null : shared.stream().map(StoredChanges::of).toList();
-    store.keep(
-        overrides.isEmpty() && changes == null
-            ? null
-            : Api.toJson(
-                new ServiceOverrides(
-                    overrides.all(),
-                    changes,
-                    next.orders().isEmpty() ? null : next.orders(),
-                    overrides.blocks().size() == 0 ? null : overrides.blocks().all())));
+    return overrides.isEmpty() && changes == null
+        ? null
+        : Api.toJson(
+            new ServiceOverrides(
+                overrides.all(),
+                changes,
+                next.orders().isEmpty() ? null : next.orders(),
+                overrides.blocks().size() == 0 ? null : overrides.blocks().all()));
   }
 
   /**

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the commands that HTTP and the control socket have in common. */
 public final class ChangeReader {
-  /** More than the longest duration that the command line can express. */
-  private static final long MAX_DEADLINE_SECONDS = 10_000_000_000L;
+  /** The longest time until a deadline: three centuries. */
+  public static final long MAX_DEADLINE_SECONDS = 10_000_000_000L;
 
   private static final int MAX_AUTHOR_LENGTH = 200;
 

@@ -17,7 +17,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -48,8 +48,9 @@ public final class StateFile {
   /** Whether it has to survive a power cut. */
   private final boolean synced;
 
-  /** Whether {@link #wanted} is newer than the last write; queued writes share one sync. */
-  private final AtomicBoolean pending = new AtomicBoolean();
+  /** Makes a text that is newer than the last write; queued writes share one text and one sync. */
+  private final AtomicReference<@Nullable Supplier<@Nullable String>> pending =
+      new AtomicReference<>();
 
   /** How the file begins; null: it lies in a directory of the daemon's own. */
   private final @Nullable Pattern beginning;
@@ -196,24 +197,19 @@ public final class StateFile {
    * @param text null: there should be none
    */
   public void keep(@Nullable String text) {
-    wanted = text;
-    pending.set(true);
-    writing = CompletableFuture.runAsync(this::writeIfPending, disk);
+    keepResultOf(() -> text);
   }
 
   /** As {@link #keep}, for a long text: the writing thread makes it. */
-  public void keepResultOf(Supplier<String> text) {
-    writing =
-        CompletableFuture.runAsync(
-            () -> {
-              wanted = text.get();
-              write();
-            },
-            disk);
+  public void keepResultOf(Supplier<@Nullable String> text) {
+    pending.set(text);
+    writing = CompletableFuture.runAsync(this::writeIfPending, disk);
   }
 
   private void writeIfPending() {
-    if (pending.getAndSet(false)) {
+    Supplier<@Nullable String> text = pending.getAndSet(null);
+    if (text != null) {
+      wanted = text.get();
       write();
     }
   }
@@ -295,7 +291,6 @@ public final class StateFile {
     }
   }
 
-  /** Writes the newest text, even if another one was wanted when the task was queued. */
   private void write() {
     String text = wanted;
     try {

@@ -8,18 +8,19 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * What other overrides do to the services that they are about.
  *
- * @param words a sentence part for each change
- * @param blocks whether other clients are blocked
+ * @param services a sentence part for each change of them
+ * @param blocks the same for the blocks of clients
  */
 record Difference(
     Map<VirtualServer.Key, VirtualServer> before,
     Map<VirtualServer.Key, VirtualServer> after,
-    List<String> words,
-    boolean blocks) {
+    List<String> services,
+    List<String> blocks) {
   static Difference of(
       Overrides old, Overrides next, Map<VirtualServer.Key, VirtualServer> file, Instant now) {
     Map<VirtualServer.Key, VirtualServer> touched = old.touched(file, next);
@@ -27,9 +28,11 @@ record Difference(
     Map<VirtualServer.Key, VirtualServer> after = next.over(touched, now);
     var words = new ArrayList<>(OverrideText.differences(before, after));
     words.addAll(OverrideText.deadlines(old, next, file));
-    List<String> blocks = old.blocks().differences(next.blocks());
-    words.addAll(blocks);
-    return new Difference(before, after, words, !blocks.isEmpty());
+    return new Difference(before, after, words, old.blocks().differences(next.blocks()));
+  }
+
+  List<String> words() {
+    return Stream.concat(services.stream(), blocks.stream()).toList();
   }
 
   /** Why the plane has not taken it; empty: it has, or nothing differs. */
@@ -39,6 +42,6 @@ record Difference(
     if (!result.refusal().isEmpty()) {
       reasons.add(result.refusal());
     }
-    return reasons.isEmpty() || (before.equals(after) && !blocks) ? List.of() : reasons;
+    return reasons.isEmpty() || (before.equals(after) && blocks.isEmpty()) ? List.of() : reasons;
   }
 }

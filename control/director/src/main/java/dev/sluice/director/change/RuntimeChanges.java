@@ -162,7 +162,7 @@ public final class RuntimeChanges {
     if (trial != null) {
       return;
     }
-    nextGeneration("a deadline", sources.expireBlocks(now));
+    report("a deadline", List.of(), sources.expireBlocks(now));
     boolean merged = shared.merge(now);
     unstored |= merged;
     if (!replaced.isEmpty()) {
@@ -192,9 +192,9 @@ public final class RuntimeChanges {
     State next = derive(before, known, orders, now);
     adopt(next);
     if (!next.authors.isEmpty()) {
-      nextGeneration(
-          next.authors.stream().limit(3).collect(Collectors.joining(", ")),
-          Difference.of(before, next.overrides, file(), now.instant()).words());
+      String by = next.authors.stream().limit(3).collect(Collectors.joining(", "));
+      Difference difference = Difference.of(before, next.overrides, file(), now.instant());
+      report(by, difference.services(), difference.blocks());
     }
   }
 
@@ -308,14 +308,18 @@ public final class RuntimeChanges {
     source = null;
     boolean resolved = sources.resolve(now);
     if (resolved && by != null) {
-      nextGeneration(by, OverrideText.differences(before.pools(), sources.plan().pools()));
+      report(by, OverrideText.differences(before.pools(), sources.plan().pools()), List.of());
     }
     return resolved;
   }
 
-  private void nextGeneration(String by, List<String> changes) {
+  /** Scripts block all day. As generations, blocks would fail each command that expects one. */
+  private void report(String by, List<String> changes, List<String> blocks) {
     if (!changes.isEmpty()) {
       out.event(new JournalEvent.ServicesChanged(++generation, by, ReloadAnswer.words(changes)));
+    }
+    if (!blocks.isEmpty()) {
+      out.event(new JournalEvent.BlocksChanged(by, ReloadAnswer.words(blocks)));
     }
   }
 
@@ -341,7 +345,7 @@ public final class RuntimeChanges {
     long number = tried.order.number();
     ServiceChanges request = tried.order.request();
     adopt(tried.next);
-    nextGeneration(author(request), tried.difference.words());
+    report(author(request), tried.difference.services(), tried.difference.blocks());
     out.add(new Effect.ChangeAccepted(number, request, tried.values));
     unstored = true;
     store();

@@ -199,12 +199,7 @@ public final class SharedOverrides {
   @SuppressWarnings("ReferenceEquality")
   private void merge(ChangeSet theirs, boolean waited, Moment now) {
     ChangeSet ours = known.set();
-    ChangeSet next =
-        ours.merged(
-            theirs.all().stream()
-                .filter(
-                    c -> ours.byItem().containsKey(c.item()) || OverrideValues.isValid(c.item()))
-                .toList());
+    ChangeSet next = ours.merged(theirs.all(), OverrideValues::isValid);
     if (next == ours) {
       return;
     }

@@ -42,6 +42,9 @@ public sealed interface JournalEvent {
    */
   record ServicesChanged(long generation, String by, String changes) implements JournalEvent {}
 
+  /** The same for blocks of clients, which begin no generation. */
+  record BlocksChanged(String by, String changes) implements JournalEvent {}
+
   /**
    * Of two changes that were made without knowledge of each other, one has replaced the other.
    *

@@ -93,7 +93,7 @@ public final class ClientBlocks {
    */
   public static Net parse(String typed) {
     int slash = typed.indexOf('/');
-    InetAddress address = address(slash < 0 ? typed : typed.substring(0, slash));
+    InetAddress address = address(slash < 0 ? typed : typed.substring(0, slash), slash < 0);
     int bits = address == null ? -1 : slash < 0 ? Addresses.width(address) : length(typed, slash);
     if (address == null || bits < 0 || bits > Addresses.width(address)) {
       throw new IllegalArgumentException(
@@ -115,15 +115,18 @@ public final class ClientBlocks {
     return digits.matches("0|[1-9][0-9]{0,2}") ? Integer.parseInt(digits) : -1;
   }
 
-  private static @Nullable InetAddress address(String text) {
+  /** Servers with one socket for both IP versions log a single client as {@code ::ffff:a.b.c.d}. */
+  private static @Nullable InetAddress address(String text, boolean mayBeMapped) {
     if (text.contains("%") || text.contains("[")) {
       return null;
     }
     try {
       InetAddress address = InetAddress.ofLiteral(text);
-      return address instanceof Inet6Address || Addresses.text(address).equals(text)
-          ? address
-          : null;
+      boolean valid =
+          text.contains(":")
+              ? mayBeMapped || address instanceof Inet6Address
+              : Addresses.text(address).equals(text);
+      return valid ? address : null;
     } catch (IllegalArgumentException _) {
       return null;
     }

@@ -35,10 +35,7 @@ public record KnownChanges(ChangeSet set, Map<Item, ChangeVersion> local) {
     stored.stream()
         .filter(c -> c.item().site().equals(LOCAL))
         .forEach(c -> local.put(c.item(), c.version()));
-    return new KnownChanges(
-        ChangeSet.EMPTY.merged(
-            stored.stream().filter(c -> OverrideValues.isValid(c.item())).toList()),
-        local);
+    return new KnownChanges(ChangeSet.EMPTY.merged(stored, OverrideValues::isValid), local);
   }
 
   /** As one list. */

@@ -20,6 +20,7 @@ import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
@@ -106,7 +107,27 @@ class BlocksTest {
 
     alone.pass(2_000);
     assertThat(blocked(alone)).isEmpty();
-    assertThat(alone.view().generation()).isEqualTo(2);
+  }
+
+  @Test
+  void blocksAreEventsOfTheirOwnAndFailNoCommandThatExpectsAGeneration() {
+    long seen = b.view().generation();
+    a.change(block(NET));
+    talk(a, b);
+    b.change(block("::ffff:203.0.113.7", 1));
+    b.pass(2_000);
+
+    assertThat(b.all(Effect.Event.class))
+        .map(Effect.Event::event)
+        .filteredOn(JournalEvent.BlocksChanged.class::isInstance)
+        .map(event -> ((JournalEvent.BlocksChanged) event).changes())
+        .satisfiesExactly(
+            shared -> assertThat(shared).isEqualTo(NET + " is blocked"),
+            own -> assertThat(own).startsWith("203.0.113.7/32 is blocked until"),
+            expired -> assertThat(expired).isEqualTo("the block of 203.0.113.7/32 has ended"));
+    var drain = new ServiceChanges(List.of(real(DRAIN, "192.0.2.22")), false, seen, "bob");
+    b.change(drain);
+    assertThat(drained(b)).containsExactly("22:80");
   }
 
   @ParameterizedTest
@@ -135,7 +156,7 @@ class BlocksTest {
     "198.51.100.0/, is not a network",
     "198.51, is not a network",
     "198.051.100.7, is not a network",
-    "::ffff:198.51.100.7, is not a network",
+    "::ffff:198.51.100.0/24, is not a network",
     "fe80::1%1, is not a network",
     "example.org, is not a network",
     "'', is not a network"

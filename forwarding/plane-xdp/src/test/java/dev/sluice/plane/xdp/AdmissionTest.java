@@ -172,6 +172,21 @@ class AdmissionTest {
   }
 
   @Test
+  void thePlaneFollowsAListThatChangesAnywhere() {
+    try (Rig rig = Rig.open()) {
+      for (String hosts : List.of("123", "1234", "234", "24", "254", "452", "45", "", "3")) {
+        List<Prefix> list = hosts.chars().mapToObj(c -> net("198.51.100." + (char) c, 32)).toList();
+        rig.apply(table(Features.NONE, new Blocked(list, Map.of())));
+        for (String host : List.of("1", "2", "3", "4", "5")) {
+          assertThat(opens(rig, Hook.XDP, "198.51.100." + host, Rig.WEB))
+              .as("%s with %s", host, hosts)
+              .isNotEqualTo(hosts.contains(host));
+        }
+      }
+    }
+  }
+
+  @Test
   void aBlockAppliesToItsIpVersionAndItsService() {
     // The first 32 bits of 2001:db8:: are 32.1.13.184.
     var blocked =

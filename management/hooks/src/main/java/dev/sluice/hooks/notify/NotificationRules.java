@@ -92,6 +92,7 @@ final class NotificationRules {
           JournalEvent.Started _,
           JournalEvent.ConfigurationAccepted _,
           JournalEvent.ServicesChanged _,
+          JournalEvent.BlocksChanged _,
           JournalEvent.ConfigurationRejected _,
           JournalEvent.ConfigurationHalfway _,
           JournalEvent.CheckFailed _,

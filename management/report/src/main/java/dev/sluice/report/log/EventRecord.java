@@ -159,6 +159,7 @@ public final class EventRecord {
           About.change(e.file(), null, e.generation(), e.changes());
       case JournalEvent.ServicesChanged e ->
           About.change(e.by(), null, e.generation(), e.changes());
+      case JournalEvent.BlocksChanged e -> About.of(e.by(), e.changes());
       case JournalEvent.ConfigurationRejected e -> About.of(e.file(), e.reason());
       case JournalEvent.ConfigurationHalfway e -> About.of(e.file(), e.reason());
       case JournalEvent.ScriptEnded e -> About.of(e.object(), e.evidence());

@@ -47,6 +47,8 @@ public final class LogText {
                   + e.by()
                   + ": "
                   + e.changes());
+      case JournalEvent.BlocksChanged e ->
+          say(Level.INFO, "blocks changed by " + e.by() + ": " + e.changes());
       case JournalEvent.ConfigurationRejected e ->
           say(
               Level.ERROR,

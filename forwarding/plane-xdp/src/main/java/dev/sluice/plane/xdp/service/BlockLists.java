@@ -48,11 +48,11 @@ final class BlockLists {
     written.keySet().forEach(list -> wanted.put(list, List.of()));
     left.forEach(list -> wanted.put(list, List.of()));
     if (!blocked.everywhere().equals(everywhere)) {
-      everywhere = blocked.everywhere();
       byIpv6 =
-          everywhere.stream()
+          blocked.everywhere().stream()
               .collect(Collectors.groupingBy(prefix -> prefix.address() instanceof Inet6Address));
     }
+    everywhere = blocked.everywhere(); // the same object next time, and soon compared
     byIpv6.forEach((ipv6, list) -> wanted.put(Layout.BLOCKS_OF_ALL + (ipv6 ? 1 : 0), list));
     blocked
         .byService()
@@ -78,9 +78,26 @@ final class BlockLists {
   private void change(int number, List<Prefix> list, boolean adopted) {
     List<Prefix> before = written.getOrDefault(number, List.of());
     if (adopted || !list.equals(before)) {
-      trie.change(number, new Access(List.of(), before), new Access(List.of(), list));
+      // Blocks keep their order, so thousands at both ends are usually the same.
+      int head = common(before, list);
+      List<Prefix> from = before.subList(head, before.size()).reversed();
+      List<Prefix> to = list.subList(head, list.size()).reversed();
+      int tail = common(from, to);
+      trie.change(
+          number,
+          new Access(List.of(), from.subList(tail, from.size())),
+          new Access(List.of(), to.subList(tail, to.size())));
     }
     written.compute(number, (_, _) -> list.isEmpty() ? null : list);
+  }
+
+  /** The number of prefixes with which both lists begin. */
+  private static int common(List<Prefix> one, List<Prefix> other) {
+    int count = 0;
+    while (count < Math.min(one.size(), other.size()) && one.get(count).equals(other.get(count))) {
+      count++;
+    }
+    return count;
   }
 
   /** Whether the programs have to look at the lists. */
