@@ -25,7 +25,8 @@ public final class BlockVerb implements Verb {
     spec.addOption(
         OptionSpec.builder("--force")
             .type(boolean.class)
-            .description("also if the network contains a director, a real server or everybody")
+            .description(
+                "also if the network contains a director, a VIP, a real server or everybody")
             .build());
   }
 

@@ -111,6 +111,12 @@ class OverrideKeeperTest {
   }
 
   @Test
+  void ipvsRefusesABlockAlsoBeforeItIsLoaded() {
+    var block = ServiceChange.block("2001:db8::/64", null, null, false);
+    assertThat(new Node(true).change(block, false).refused()).contains("IPVS", "firewall");
+  }
+
+  @Test
   void theNextDaemonHasThem() {
     var keeper = new Node(false);
     assertThat(add(keeper, BLOCK.formatted("", "")).refused()).isNull();

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ReloadRuleTest {
   private static @Nullable String refusal(String text) {
@@ -310,6 +311,18 @@ class ReloadRuleTest {
     assertThat(ReloadRule.loss(before, read(logged.replace("/var", "var")), true, true, "reload"))
         .asString()
         .contains("is not an absolute path", "connection_log of virtual_server");
+    assertThat(ReloadRule.loss(before, read(SERVICE), true, true, "reload")).isNull();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ten", "10/s", "0", "100001"})
+  void aMistypedLimitPerClientDoesNotEndTheLimit(String typed) throws IOException {
+    String limited =
+        SERVICE.replace("80 {\n  real", "80 {\n  max_new_connections_per_client %s\n  real");
+    LoadResult before = read(limited.formatted("10"));
+    assertThat(ReloadRule.loss(before, read(limited.formatted(typed)), true, true, "reload"))
+        .asString()
+        .contains("max_new_connections_per_client of virtual_server");
     assertThat(ReloadRule.loss(before, read(SERVICE), true, true, "reload")).isNull();
   }
 

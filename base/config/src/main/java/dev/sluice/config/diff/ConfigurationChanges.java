@@ -119,6 +119,9 @@ public final class ConfigurationChanges {
         if (connectionLog(block) != null && connectionLog(other) == null) {
           lost.add("connection_log of " + name);
         }
+        if (limitsEachClient(block) && !limitsEachClient(other)) {
+          lost.add("max_new_connections_per_client of " + name);
+        }
         if (block instanceof VrrpInstance was && other instanceof VrrpInstance is) {
           defaults(was, is).forEach(word -> lost.add(word + " of " + name));
         }
@@ -168,6 +171,14 @@ public final class ConfigurationChanges {
       case SelectedService s -> connectionLog(s.service());
       case Kubernetes k -> k.connectionLog();
       default -> null;
+    };
+  }
+
+  private static boolean limitsEachClient(Object block) {
+    return switch (block) {
+      case VirtualServer s -> s.limits().newConnectionsPerClient() > 0;
+      case SelectedService s -> limitsEachClient(s.service());
+      default -> false;
     };
   }
 

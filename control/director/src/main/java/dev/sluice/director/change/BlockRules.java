@@ -6,6 +6,7 @@ import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.catalog.ServiceSources;
@@ -21,9 +22,11 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
@@ -64,13 +67,13 @@ public final class BlockRules {
    *
    * @throws IllegalArgumentException one is refused; the message says why
    */
-  void check(List<ServiceChange> changes) {
+  void check(List<ServiceChange> changes, boolean ipvs) {
     List<ServiceChange> blocks =
         changes.stream().filter(c -> c.operation() == ServiceChange.Operation.BLOCK).toList();
     if (blocks.isEmpty()) {
       return;
     }
-    if (loader.behindFirewall()) {
+    if (ipvs || loader.behindFirewall()) {
       throw new IllegalArgumentException(
           IPVS + ": drop them in the firewall's input chain, which IPVS obeys; or 'lvs_plane xdp'");
     }
@@ -95,17 +98,28 @@ public final class BlockRules {
     }
   }
 
-  /** The directors and servers, each with what it is. */
+  /**
+   * The addresses of directors and servers, each with what it is. With full NAT, the servers' logs
+   * show a virtual or local one in place of each client.
+   */
   private NavigableMap<InetAddress, String> ownMachines() {
     NavigableMap<InetAddress, String> own = new TreeMap<>(ORDER);
+    addresses.virtual().forEach(address -> own.put(address, "the virtual address"));
+    addresses.owners().shared().forEach(address -> own.put(address, "the virtual address"));
+
     String server = "the real server";
+    Set<InetAddress> local = new HashSet<>();
     for (VirtualServer service : sources.plan().pools().values()) {
-      service.realServers().forEach(real -> own.put(real.address(), server));
+      for (RealServer real : service.realServers()) {
+        own.put(real.address(), server);
+        local.addAll(real.forwarding().fullNat().localAddresses());
+      }
       VirtualServer.SorryServer sorry = service.pool().sorryServer();
       if (sorry != null) {
         own.put(sorry.address(), "the sorry server");
       }
     }
+    local.forEach(address -> own.put(address, "full NAT's local address"));
     sources.manual().forEach(s -> s.reals().forEach(real -> own.put(real.key().address(), server)));
 
     String director = "the director";

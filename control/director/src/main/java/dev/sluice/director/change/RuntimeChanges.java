@@ -267,7 +267,7 @@ public final class RuntimeChanges {
     ChangeScope scope = scope(request);
     Overrides before = sources.overrides();
     List<ServiceChange> changes = request.changes();
-    blockRules.check(changes);
+    blockRules.check(changes, order.ipvs());
     ChangeRecorder.Result made =
         ChangeRecorder.change(before, changes, scope, file(), order::service, now.instant());
     made = BlockEditor.change(made, changes, file(), author(request), now.instant());

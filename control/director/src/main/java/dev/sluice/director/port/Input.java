@@ -118,8 +118,10 @@ public sealed interface Input {
    * An order to change services; {@link Effect.ChangeAnswered} has the same number.
    *
    * @param blocks those of the request, by their text
+   * @param ipvs whether the kernel's IPVS forwards, or will once it is loaded
    */
-  record ChangeOrdered(long number, ServiceChanges request, Map<String, ServiceBlock> blocks)
+  record ChangeOrdered(
+      long number, ServiceChanges request, Map<String, ServiceBlock> blocks, boolean ipvs)
       implements OfChanges {
     /**
      * Parses the blocks of a request; on the client's thread, so that the director does not wait.
@@ -127,12 +129,13 @@ public sealed interface Input {
      * @param ipvs whether the kernel's IPVS forwards: a block with what that cannot do is refused
      */
     public static ChangeOrdered parse(long number, ServiceChanges request, BooleanSupplier ipvs) {
+      boolean isIpvs = ipvs.getAsBoolean();
       Map<String, ServiceBlock> blocks = new HashMap<>();
       request.changes().stream()
           .map(ServiceChange::block)
           .filter(Objects::nonNull)
-          .forEach(text -> blocks.computeIfAbsent(text, _ -> parse(text, ipvs.getAsBoolean())));
-      return new ChangeOrdered(number, request, blocks);
+          .forEach(text -> blocks.computeIfAbsent(text, _ -> parse(text, isIpvs)));
+      return new ChangeOrdered(number, request, blocks, isIpvs);
     }
 
     /**

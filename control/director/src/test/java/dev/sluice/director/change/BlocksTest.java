@@ -137,6 +137,7 @@ class BlocksTest {
         "0.0.0.0/0 | contains everybody",
         "::/0 | contains everybody",
         "192.0.2.16/28 | contains the real server 192.0.2.21",
+        "192.0.2.10 | contains the virtual address 192.0.2.10",
         "192.0.2.2 | contains the director 192.0.2.2",
         "10.0.0.0/8 | address 10.9.9.9"
       })
