@@ -119,7 +119,8 @@ final class WebAttempt extends LoopAttempt {
         value == null
             ? "no header " + name
             : report.isEmpty()
-                ? name + " is ignored: it has no weight or state"
+                ? "%s is ignored: '%s' is not a weight from 0 to 65535, a percentage or a state"
+                    .formatted(name, shown(EchoedSecrets.hide(first, value)))
                 : name + ": " + report.text();
     return new End.Judged(outcome.reporting(report, outcome.evidence() + ", " + words));
   }

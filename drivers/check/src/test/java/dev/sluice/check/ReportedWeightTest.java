@@ -133,7 +133,7 @@ class ReportedWeightTest {
     respond("200", "X-Weight: 7");
     assertThat(news.await(r -> r.evidence().endsWith(": 7")).report().text()).isEqualTo("7");
     respond("200", "X-Weight: -1");
-    assertThat(reportAt("HTTP 200, X-Weight is ignored")).isEqualTo("7");
+    assertThat(reportAt("HTTP 200, X-Weight is ignored: '-1' is not")).isEqualTo("7");
     respond("200", "X-Other: 3");
     assertThat(reportAt("HTTP 200, no header X-Weight")).isEqualTo("7");
     respond("503", "X-Weight: up 100%");
