@@ -128,6 +128,7 @@ class MainTest {
               which              CLIENT VIP:PORT     show which server a client would get, and why
               events             [--since ID]        show past events and follow new ones
               trace              [--host ADDRESS]    packets, verdicts and servers, live
+              connection-log                         new connections of logged services, live
               simulate           FILE FILE...        simulate failures with your configuration
               genhash            -s ADDRESS          compute a page's digest for a health check
               sync-key           FILE                create the key for connection sync
