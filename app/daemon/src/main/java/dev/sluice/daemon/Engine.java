@@ -52,10 +52,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   private static final long CHANGE_MILLIS = CoreThread.CHANGE_MILLIS;
   private static final long GLANCE_MILLIS = 50;
 
-  /**
-   * Longest that the services may take to leave the kernel. A machine that is busy with other
-   * things must not leave them behind for that.
-   */
+  /** Longest that the services may take to leave the kernel, also on a busy machine. */
   private static final long REMOVE_MILLIS = 20_000;
 
   /** Time for scripts, pipes and mails after that. */
