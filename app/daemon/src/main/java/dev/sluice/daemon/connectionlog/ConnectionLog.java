@@ -127,8 +127,8 @@ public final class ConnectionLog {
     if (now == null || !wanted) {
       return Answer.of(
           new Failure(
-              "no service is logged: add 'connection_log FILE' to a virtual_server and reload;"
-                  + " it needs the eBPF plane"));
+              "no service is logged: that needs 'connection_log FILE' in a virtual_server, and a"
+                  + " running eBPF plane; 'sluice status' shows the plane"));
     }
     Duration patience = Duration.ofSeconds(question.seconds());
     return Answer.of(now.writer.recent.after(question.since(), patience));
