@@ -31,7 +31,6 @@ import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.TemporarySysctls;
 import dev.sluice.linux.process.Orphans;
 import dev.sluice.linux.state.StateFile;
-import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.report.source.Version;
 import dev.sluice.vrrp.VrrpSnapshot;
@@ -152,7 +151,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
             answers::tick,
             () -> parts.traffic.tick(parts.plane.get(), Instant.now()),
             () -> parts.rows.tick(parts.plane.get()),
-            this::lookAtFirewall,
+            parts::pollFirewall,
             TemporarySysctls::tick,
             parts::reclaimHeap));
   }
@@ -160,14 +159,6 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   private void lookAtAdverts() {
     if (parts.watch.asksVrrp()) {
       parts.vrrp.states(states -> core.soon(() -> parts.watch.heard(states)));
-    }
-  }
-
-  private void lookAtFirewall() {
-    Plane plane = parts.plane.get();
-    if (plane != null) {
-      parts.firewall.tick();
-      plane.firewall(parts.firewall.translation());
     }
   }
 

@@ -260,6 +260,15 @@ final class Subsystems {
   }
 
   /** Once a second. */
+  void pollFirewall() {
+    Plane opened = plane.get();
+    if (opened != null) {
+      firewall.tick();
+      opened.firewall(firewall.translation());
+    }
+  }
+
+  /** Once a second. */
   void reclaimHeap() {
     heap.tick(System.nanoTime());
     heap.limitGrowth(configuration.get(), this::countServers);
