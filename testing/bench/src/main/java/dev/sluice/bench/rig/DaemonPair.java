@@ -9,6 +9,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -91,27 +92,35 @@ public final class DaemonPair extends DirectorPair implements AutoCloseable {
 
   /** Writes the README's file on both, with this network's addresses. */
   public void configureAsInReadme() {
-    String text =
-        """
-        cluster {
-          key %1$s
-          director lb1 %5$s
-          director lb2 %6$s
-        }
-        vrrp_instance web {
-          virtual_router_id 51
-          virtual_ipaddress {
-            %2$s/24
-          }
-        }
-        virtual_server %2$s 80 {
-          lb_kind DR
-          real_server %3$s 80 { }
-          real_server %4$s 80 { }
-        }
-        """
-            .formatted(key, VIP, FIRST_SERVER, SECOND_SERVER, A, B);
-    configure(_ -> text);
+    configure(_ -> readmeFile(key, A, B, VIP, List.of(FIRST_SERVER, SECOND_SERVER)));
+  }
+
+  /** The README's file with these addresses. */
+  public static String readmeFile(Path key, String a, String b, String vip, List<String> servers) {
+    return """
+    cluster {
+      key %1$s
+      director lb1 %2$s
+      director lb2 %3$s
+    }
+    vrrp_instance web {
+      virtual_router_id 51
+      virtual_ipaddress {
+        %4$s/24
+      }
+    }
+    virtual_server %4$s 80 {
+      lb_kind DR
+    %5$s}
+    """
+        .formatted(
+            key,
+            a,
+            b,
+            vip,
+            servers.stream()
+                .map(server -> "  real_server " + server + " 80 { }\n")
+                .collect(Collectors.joining()));
   }
 
   /** Configures and starts both, and waits until a is the master and they are in sync. */

@@ -7,6 +7,7 @@ import dev.sluice.bench.rig.Table;
 import dev.sluice.bench.rig.Wrk;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.lab.Await;
+import dev.sluice.lab.Director;
 import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.LabProcess;
@@ -32,6 +33,9 @@ final class ConnectionRates {
   private static final int HTTP = TrafficBench.HTTP;
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
+  /** Until the daemons' JVMs have compiled connection sync. */
+  private static final int WARM_UP_SECONDS = 20;
+
   /** The work of an answer for the server. */
   private enum Servers {
     /** Next to nothing; all share the processors. */
@@ -49,7 +53,7 @@ final class ConnectionRates {
   /** Prints the figures: a second for each in every round. */
   static void run(Run run, int rounds) {
     for (Servers servers : Servers.values()) {
-      Figures rates = new ConnectionRates(servers).measure(rounds);
+      Figures rates = new ConnectionRates(servers).measure(run, rounds);
       String head =
           "short HTTP connections, %s servers".formatted(servers.name().toLowerCase(Locale.ROOT));
       try (Table table = run.table(head, "a second", "/ no director")) {
@@ -61,7 +65,7 @@ final class ConnectionRates {
     }
   }
 
-  private Figures measure(int rounds) {
+  private Figures measure(Run run, int rounds) {
     try (Lab lab = Lab.open()) {
       Triangle straight = served(lab, "no");
       Triangle routed = served(lab, "ro");
@@ -74,6 +78,15 @@ final class ConnectionRates {
       masked.route();
       masquerade(masked.director);
       Triangle net = served(lab, "sl");
+      Triangle pair = served(lab, "pa");
+      for (Director daemon : pair.startPair(run.launcher())) {
+        if (servers == Servers.BUSY) {
+          daemon.host().exec("taskset", "-apc", "0", "" + daemon.process().pid());
+        }
+      }
+      for (int second = 0; second < run.number(WARM_UP_SECONDS, 1); second++) {
+        double _ = rate(pair, Triangle.VIP);
+      }
       Triangle full = served(lab, "fn");
       full.route();
       // The kernel's: what is above and below it is for full NAT.
@@ -82,6 +95,7 @@ final class ConnectionRates {
           Balancer fullNat = Balancer.on(full.director, XdpMode.AUTO, ForwardingMethod.FULLNAT)) {
         Map<String, DoubleSupplier> rates = new LinkedHashMap<>();
         rates.put("no director", () -> rate(straight, Triangle.STRAIGHT));
+        rates.put("sluice, a pair with the README's file", () -> rate(pair, Triangle.VIP));
         rates.put(
             "sluice",
             () -> {

@@ -1,7 +1,10 @@
 package dev.sluice.bench.traffic;
 
+import dev.sluice.bench.rig.DaemonPair;
+import dev.sluice.lab.Director;
 import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
+import java.nio.file.Path;
 import java.util.List;
 
 /**
@@ -46,6 +49,27 @@ final class Triangle {
     b.address(peer, peerAddress);
     a.ip("link", "set", device, "up");
     b.ip("link", "set", peer, "up");
+  }
+
+  /**
+   * Makes the director the master of a pair with the README's file. The backup has a cable to it,
+   * and one to the server.
+   */
+  List<Director> startPair(Path launcher) {
+    Lab lab = director.lab();
+    Host backup = lab.host(director.name() + "2");
+    cable(director, "eth2", "10.99.4.1/24", backup, "eth0", "10.99.4.2/24");
+    cable(backup, "eth1", "10.99.5.1/24", server, "eth2", "10.99.5.2/24");
+    backup.ip("route", "add", SERVER, "dev", "eth1");
+    Path key = lab.folder("key").resolve("sync.key");
+    director.exec(launcher.toString(), "sync-key", key.toString());
+    String file = DaemonPair.readmeFile(key, "10.99.4.1", "10.99.4.2", VIP, List.of(SERVER));
+    Director master = Director.sluice(director, launcher, file).start();
+    Director second = Director.sluice(backup, launcher, file).start();
+    second.awaitInStep();
+    master.awaitMaster("web", VIP);
+    master.awaitInStep();
+    return List.of(master, second);
   }
 
   /** The director routes to the virtual address like any router. */

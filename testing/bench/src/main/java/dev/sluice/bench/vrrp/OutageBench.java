@@ -2,9 +2,12 @@ package dev.sluice.bench.vrrp;
 
 import static dev.sluice.scenarios.DirectorPair.VIP;
 
+import dev.sluice.bench.rig.DaemonPair;
 import dev.sluice.bench.rig.Figures;
 import dev.sluice.bench.rig.Run;
+import dev.sluice.bench.rig.Spread;
 import dev.sluice.bench.rig.Table;
+import dev.sluice.bench.sync.EchoServer;
 import dev.sluice.lab.Director;
 import dev.sluice.lab.Lab;
 import dev.sluice.scenarios.Capture;
@@ -12,6 +15,7 @@ import dev.sluice.scenarios.ConfigBlocks;
 import dev.sluice.scenarios.DirectorPair;
 import dev.sluice.scenarios.IcmpProbe;
 import java.net.Inet4Address;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -25,7 +29,6 @@ public final class OutageBench {
   /** The end of the master: a row of the table. */
   private enum End {
     POWER_CUT("power cut"),
-    SIGKILL("SIGKILL"),
     SIGTERM("SIGTERM"),
     PAIR("SIGTERM, unicast pair");
 
@@ -47,8 +50,7 @@ public final class OutageBench {
           run.programs()
               .forEach((name, program) -> {
                 bench.measure(name, program, interval, List.of(End.PAIR));
-                bench.measure(
-                    name, program, interval, List.of(End.POWER_CUT, End.SIGKILL, End.SIGTERM));
+                bench.measure(name, program, interval, List.of(End.POWER_CUT, End.SIGTERM));
               });
         }
         for (End end : End.values()) {
@@ -59,7 +61,22 @@ public final class OutageBench {
           table.row(interval + " s", end.words, ours, theirs, ratio);
         }
       }
+      table.row("the README's file", End.POWER_CUT.words, withReadmeFile(run), "", "");
     }
+  }
+
+  private static Spread withReadmeFile(Run run) {
+    List<Double> outages = new ArrayList<>();
+    for (int round = 0; round < run.number(5, 1); round++) {
+      try (var pair = new DaemonPair(run)) {
+        pair.configureAsInReadme();
+        var _ = EchoServer.start(pair.server, 80);
+        pair.both().forEach(Director::start);
+        pair.awaitInSync(DirectorPair.FIRST_SERVER);
+        outages.add(outage(pair, End.POWER_CUT));
+      }
+    }
+    return Spread.of(outages);
   }
 
   private void measure(String name, Director.Program program, String interval, List<End> ends) {
@@ -100,7 +117,6 @@ public final class OutageBench {
           pair.lan.isolate(pair.a.host());
           pair.a.process().kill();
         }
-        case SIGKILL -> pair.a.process().kill();
         case SIGTERM, PAIR -> pair.a.process().signal("TERM");
       }
       pair.lab.await("b holds the VIP", () -> pair.b.holds(VIP));
