@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.sluice</groupId>
   <artifactId>sluice</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>${revision}</version>
   <packaging>pom</packaging>
   <name>sluice</name>
   <description>A highly available layer-4 load balancer: VRRP, health checks and an XDP forwarding plane in one daemon.</description>
@@ -46,6 +46,8 @@
   </modules>
 
   <properties>
+    <!-- The version of the modules, the program and the packages. Between releases it ends in -SNAPSHOT. -->
+    <revision>0.2.0</revision>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-01T00:00:00Z</project.build.outputTimestamp>

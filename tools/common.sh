@@ -162,4 +162,7 @@ renew_caches() {
   (setsid nice -n 19 sh -c 'echo 19 >/proc/self/autogroup; exec "$0"' "$root/tools/train" </dev/null >/dev/null 2>&1 &)
 }
 
+# The version of this checkout.
+revision() { sed -n 's|.*<revision>\(.*\)</revision>.*|\1|p' "$root/pom.xml"; }
+
 has_program() { PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin command -v "$1" >/dev/null; }

@@ -1,9 +1,17 @@
 package dev.sluice.report.source;
 
+import java.lang.module.ModuleDescriptor;
+
 /** The version of sluice. */
 public final class Version {
-  /** The version as {@code sluice version} prints it. */
-  public static final String CURRENT = "0.1.0";
+  /** The root pom's {@code revision}, which the compiler records in each module. */
+  public static final String CURRENT = ofModule();
 
   private Version() {}
+
+  private static String ofModule() {
+    ModuleDescriptor module = Version.class.getModule().getDescriptor();
+    // Tests run on the class path, which has no modules.
+    return module == null ? "0.0.0" : module.rawVersion().orElse("0.0.0");
+  }
 }
