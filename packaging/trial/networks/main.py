@@ -13,6 +13,7 @@ from collections.abc import Iterator
 
 import network
 import traffic
+import vrf
 from director import Director
 from layouts import DIRECTOR, LAYOUTS, QUICK, STANDBY, Layout, block, checked_service, configuration, named, sync_with
 from network import ip
@@ -165,6 +166,8 @@ def main() -> int:
         print("", *director.log().splitlines()[-40:], sep="\n  ")
     with check("a stop resets no link, except for native XDP"), no_link_reset(but=XDP_CARDS):
         director.end(signal.SIGTERM)
+    if not QUICK:
+        vrf.elections(check)
     return 1 if failures else 0
 
 

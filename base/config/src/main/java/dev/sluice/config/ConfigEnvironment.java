@@ -118,10 +118,13 @@ public interface ConfigEnvironment {
   /** The address of a host name; empty when it cannot be resolved. */
   Optional<InetAddress> resolve(String hostName);
 
-  /**
-   * Names that {@code /etc/iproute2} gives numbers: kind is {@code rt_tables}, {@code rt_scopes}…
-   */
-  Optional<Integer> routeName(String kind, String name);
+  /** Names that iproute2 gives numbers: kind is {@code rt_tables}, {@code rt_scopes}… */
+  Optional<Integer> routeName(RouteDirectories directories, String kind, String name);
+
+  /** The routing table of a VRF; empty: there is no VRF of this name. */
+  default Optional<Integer> vrfTable(String name) {
+    return Optional.empty();
+  }
 
   /** A director of a cluster, whose interfaces, users and files are assumed to exist. */
   static ConfigEnvironment ofDirector(String name) {

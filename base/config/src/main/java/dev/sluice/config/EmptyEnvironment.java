@@ -53,7 +53,7 @@ final class EmptyEnvironment implements ConfigEnvironment {
   }
 
   @Override
-  public Optional<Integer> routeName(String kind, String name) {
+  public Optional<Integer> routeName(RouteDirectories directories, String kind, String name) {
     return Optional.empty();
   }
 }

@@ -14,6 +14,7 @@ import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.LinkOption;
@@ -27,19 +28,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The machine we run on. Small tables are read once per instance: one instance per load. */
 final class HostEnvironment implements ConfigEnvironment {
-  private static final List<Path> ROUTE_DIRECTORIES =
-      List.of(
-          Path.of("/etc/iproute2"), Path.of("/usr/share/iproute2"), Path.of("/usr/lib/iproute2"));
-
   private static final int MOST_OF_A_SCRIPT = 65_536;
 
   private final String configId;
   private final Map<String, Boolean> interfaces = new HashMap<>();
-  private final Map<String, Map<String, Integer>> routeNames = new HashMap<>();
+  private final Map<List<Path>, Map<String, Integer>> routeNames = new HashMap<>();
   private @Nullable Map<String, List<InetAddress>> addresses;
   private @Nullable Map<String, String> usersById;
   private @Nullable Set<String> groups;
@@ -275,15 +273,27 @@ final class HostEnvironment implements ConfigEnvironment {
   }
 
   @Override
-  public Optional<Integer> routeName(String kind, String name) {
+  public Optional<Integer> routeName(RouteDirectories directories, String kind, String name) {
     return Optional.ofNullable(
-        routeNames.computeIfAbsent(kind, HostEnvironment::readRouteNames).get(name));
+        routeNames
+            .computeIfAbsent(directories.places(kind), HostEnvironment::readRouteNames)
+            .get(name));
   }
 
-  private static Map<String, Integer> readRouteNames(String kind) {
+  @Override
+  public Optional<Integer> vrfTable(String name) {
+    if (!interfaceExists(name)) {
+      return Optional.empty();
+    }
+    try (RouteNetlink kernel = RouteNetlink.open()) {
+      return kernel.link(name).map(link -> link.vrfTable()).filter(table -> table != 0);
+    }
+  }
+
+  private static Map<String, Integer> readRouteNames(List<Path> places) {
     Map<String, Integer> names = new HashMap<>();
-    for (Path directory : ROUTE_DIRECTORIES) {
-      for (String line : read(directory.resolve(kind))) {
+    for (Path file : places.stream().flatMap(HostEnvironment::withDropIns).toList()) {
+      for (String line : read(file)) {
         String[] fields = line.strip().split("\\s+", 3);
         if (fields.length >= 2 && !fields[0].startsWith("#")) {
           try {
@@ -295,6 +305,17 @@ final class HostEnvironment implements ConfigEnvironment {
       }
     }
     return names;
+  }
+
+  /** A file, and those that add to it: {@code rt_tables.d/*.conf}. */
+  private static Stream<Path> withDropIns(Path file) {
+    List<Path> more = new ArrayList<>();
+    try (var found = Files.newDirectoryStream(Path.of(file + ".d"), "[!.]*.conf")) {
+      found.forEach(more::add);
+    } catch (IOException | DirectoryIteratorException _) {
+      // Few files have such a directory.
+    }
+    return Stream.concat(Stream.of(file), more.stream().sorted());
   }
 
   private static List<String> read(Path file) {

@@ -14,6 +14,9 @@ import java.util.Optional;
 record StandInEnvironment(
     ConfigEnvironment here, String configId, String currentUser, boolean isRemote)
     implements ConfigEnvironment {
+  /** Of a VRF that only the other machine has. */
+  private static final int ASSUMED_TABLE = 1;
+
   @Override
   public boolean interfaceExists(String name) {
     return true;
@@ -50,7 +53,12 @@ record StandInEnvironment(
   }
 
   @Override
-  public Optional<Integer> routeName(String kind, String name) {
-    return here.routeName(kind, name);
+  public Optional<Integer> routeName(RouteDirectories directories, String kind, String name) {
+    return here.routeName(directories, kind, name);
+  }
+
+  @Override
+  public Optional<Integer> vrfTable(String name) {
+    return Optional.of(here.vrfTable(name).orElse(ASSUMED_TABLE));
   }
 }

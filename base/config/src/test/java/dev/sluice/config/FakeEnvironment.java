@@ -92,7 +92,7 @@ public class FakeEnvironment implements ConfigEnvironment {
   }
 
   @Override
-  public Optional<Integer> routeName(String kind, String name) {
+  public Optional<Integer> routeName(RouteDirectories directories, String kind, String name) {
     return kind.equals("rt_tables") && name.equals("main") ? Optional.of(254) : Optional.empty();
   }
 }

@@ -172,5 +172,6 @@ final class KeywordTableTest {
           "advert-interval",
           "unknown-host",
           "scheduler-flag",
+          "vrf-interface",
           "no-sorry-server");
 }

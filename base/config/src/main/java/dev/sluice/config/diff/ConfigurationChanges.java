@@ -224,6 +224,7 @@ public final class ConfigurationChanges {
         if (!old.name().equals(now.name())
             && old.virtualRouterId() == now.virtualRouterId()
             && Objects.equals(old.interfaceName(), now.interfaceName())
+            && Objects.equals(old.link().vrf(), now.link().vrf())
             && old.transport().multicastGroup().equals(now.transport().multicastGroup())) {
           names.put(old.name(), now.name());
         }

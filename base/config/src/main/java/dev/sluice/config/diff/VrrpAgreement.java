@@ -55,7 +55,8 @@ public final class VrrpAgreement {
   private static boolean isSameRouter(VrrpInstance a, VrrpInstance b) {
     return a.virtualRouterId() == b.virtualRouterId()
         && a.transport().ipv6() == b.transport().ipv6()
-        && Objects.equals(a.interfaceName(), b.interfaceName());
+        && Objects.equals(a.interfaceName(), b.interfaceName())
+        && Objects.equals(a.link().vrf(), b.link().vrf());
   }
 
   private static Stream<InetAddress> addresses(VrrpInstance of) {

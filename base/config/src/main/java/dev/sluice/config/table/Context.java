@@ -1,6 +1,7 @@
 package dev.sluice.config.table;
 
 import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.config.RouteDirectories;
 import dev.sluice.config.SourcePosition;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.config.text.LineReader;
@@ -13,6 +14,7 @@ import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** Shared state of one load. */
@@ -29,6 +31,8 @@ public final class Context {
   private boolean interfacesMayCome;
   private long notes;
   private long rulePreference = 16384;
+  private RouteDirectories routeDirectories = RouteDirectories.USUAL;
+  private boolean routeNamesUsed;
   private final Map<InetAddress, InetAddress> addresses = new HashMap<>();
 
   /**
@@ -79,6 +83,31 @@ public final class Context {
   /** The preference of a routing rule that has none: each is below the one before. */
   public long nextRulePreference() {
     return rulePreference--;
+  }
+
+  public RouteDirectories routeDirectories() {
+    return routeDirectories;
+  }
+
+  /** Says where {@link #routeNumber} looks from here on. */
+  public void routeDirectories(RouteDirectories directories) {
+    routeDirectories = directories;
+  }
+
+  /** The number of a name in a file of iproute2, such as {@code rt_tables}. */
+  public Optional<Integer> routeNumber(String kind, String name) {
+    routeNamesUsed |= !name.matches("(0x)?\\d*");
+    return environment.routeName(routeDirectories, kind, name);
+  }
+
+  /** The same as a word; one that is no such name stays as it is. */
+  public String numbered(String kind, String word) {
+    return routeNumber(kind, word).map(String::valueOf).orElse(word);
+  }
+
+  /** Whether a line until here has needed the files of iproute2. */
+  public boolean routeNamesUsed() {
+    return routeNamesUsed;
   }
 
   /** One object for equal addresses: a server may stand behind thousands of services. */

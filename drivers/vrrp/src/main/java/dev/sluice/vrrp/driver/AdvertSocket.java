@@ -24,7 +24,7 @@ final class AdvertSocket implements AutoCloseable {
   /**
    * Which instances share a socket.
    *
-   * @param ifindex 0: no interface configured (unicast)
+   * @param ifindex of the interface or VRF; 0: neither is configured (unicast)
    * @param unicastSource null: multicast
    * @param group null: unicast
    * @param sealed whether adverts come as IP protocol 51 (AH)

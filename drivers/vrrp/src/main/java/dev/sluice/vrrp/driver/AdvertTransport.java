@@ -6,6 +6,7 @@ import dev.sluice.config.model.vrrp.VirtualMac;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.socket.PacketBuffer;
 import dev.sluice.linux.socket.RawIpSocket;
 import dev.sluice.vrrp.VrrpCounter;
@@ -143,13 +144,18 @@ final class AdvertTransport {
     return null;
   }
 
-  private static AdvertSocket.Key key(RunningInstance instance, InetAddress local) {
+  private AdvertSocket.Key key(RunningInstance instance, InetAddress local) {
     boolean unicast = instance.config().unicast();
     String device =
         instance.advertDevice != null ? instance.advertDevice : instance.config().interfaceName();
+    int ifindex = instance.advertIfindex;
+    if (device == null) {
+      device = instance.config().link().vrf();
+      ifindex = device == null ? 0 : engine.interfaces.byName(device).map(Link::index).orElse(0);
+    }
     return new AdvertSocket.Key(
         RawIpSocket.Family.of(local),
-        device == null ? 0 : instance.advertIfindex,
+        ifindex,
         device,
         unicast ? local : null,
         unicast ? null : instance.config().transport().multicastGroup(),

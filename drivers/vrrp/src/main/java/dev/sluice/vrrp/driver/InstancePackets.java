@@ -173,12 +173,14 @@ final class InstancePackets {
         new AdvertEncoder.Envelope(
             local, to, ttl, 0, checksum, config.transport().multicastGroup());
     boolean ipv4 = local instanceof Inet4Address;
+    // In a VRF its routes choose the interface.
+    int out = config.link().vrf() == null ? ifindex : 0;
     Arena arena = Arena.ofAuto();
     return new Copy(
         new AdvertPacket(advert, envelope, ah, signs()),
         ipv4
             ? new PacketDestination(arena, to, null, 0, -1)
-            : new PacketDestination(arena, to, local, ifindex, ttl),
+            : new PacketDestination(arena, to, local, out, ttl),
         to);
   }
 

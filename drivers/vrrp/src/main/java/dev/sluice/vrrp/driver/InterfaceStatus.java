@@ -52,10 +52,23 @@ record InterfaceStatus(int ifindex, @Nullable InetAddress local, SortedSet<Fault
             ? config.transport().unicastSource()
             : config.transport().multicastSource();
     String device = config.interfaceName();
+    String vrf = config.link().vrf();
+    if (vrf != null && interfaces.byName(vrf).isEmpty()) {
+      faults.add(new FaultReason(Kind.INTERFACE_MISSING, vrf));
+      return new InterfaceStatus(0, null, Collections.unmodifiableSortedSet(faults));
+    }
+    List<InterfaceAddress> holders =
+        wanted == null
+            ? List.of()
+            : interfaces.holders(wanted).stream()
+                .filter(one -> vrf == null || interfaces.belongsTo(one.ifindex(), vrf))
+                .toList();
     Link link =
         device != null
             ? interfaces.byName(device).orElse(null)
-            : wanted == null ? null : interfaces.holder(wanted).orElse(null);
+            : holders.isEmpty()
+                ? null
+                : interfaces.byIndex(holders.getFirst().ifindex()).orElse(null);
     if (link == null) {
       faults.add(
           device != null
@@ -64,13 +77,14 @@ record InterfaceStatus(int ifindex, @Nullable InetAddress local, SortedSet<Fault
                   Kind.SOURCE_ADDRESS_MISSING, wanted == null ? "" : Addresses.text(wanted)));
       return new InterfaceStatus(0, null, Collections.unmodifiableSortedSet(faults));
     }
-    if (config.link().trackPrimary() && !interfaces.running(link.name())) {
-      Kind kind = interfaces.isDelayed(link.name()) ? Kind.INTERFACE_DELAYED : Kind.INTERFACE_DOWN;
-      faults.add(new FaultReason(kind, link.name()));
+    for (String name : vrf == null ? List.of(link.name()) : List.of(link.name(), vrf)) {
+      if (config.link().trackPrimary() && !interfaces.running(name)) {
+        Kind kind = interfaces.isDelayed(name) ? Kind.INTERFACE_DELAYED : Kind.INTERFACE_DOWN;
+        faults.add(new FaultReason(kind, name));
+      }
     }
     InetAddress local;
     if (wanted != null) {
-      List<InterfaceAddress> holders = interfaces.holders(wanted);
       local = holders.stream().anyMatch(InterfaceAddress::usable) ? wanted : null;
       if (local == null) {
         faults.add(new FaultReason(missing(holders), Addresses.text(wanted)));

@@ -378,7 +378,7 @@ final class Vmacs implements AutoCloseable {
             group);
   }
 
-  /** A group by number; names of /etc/iproute2/group are the operator's. */
+  /** A group by number; a name that iproute2 does not know is the default group. */
   private static int group(@Nullable String written) {
     try {
       return written == null ? 0 : Integer.parseInt(written);

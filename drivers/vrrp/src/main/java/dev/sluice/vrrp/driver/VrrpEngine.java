@@ -17,6 +17,7 @@ import dev.sluice.vrrp.codec.AdvertEncoder;
 import dev.sluice.vrrp.driver.device.Interfaces;
 import dev.sluice.vrrp.driver.device.Ipv6Forwarding;
 import dev.sluice.vrrp.driver.device.LinkStates;
+import dev.sluice.vrrp.driver.device.LocalIgmp;
 import dev.sluice.vrrp.driver.device.PromoteSecondaries;
 import dev.sluice.vrrp.driver.kernel.KernelRequests;
 import dev.sluice.vrrp.driver.kernel.MachineSubnets;
@@ -267,6 +268,7 @@ final class VrrpEngine implements AutoCloseable {
                 .anyMatch(i -> i.timing().fastFailover() || !i.tracking().bfds().isEmpty())
             || desired.syncGroups().stream().anyMatch(g -> !g.tracking().bfds().isEmpty()));
     port.logUnknown(vrrp.adverts().logUnknownVrids());
+    LocalIgmp.disable(vrrp.interfaces().disableLocalIgmp(), listener);
     carriers.configure(desired);
     networkMonitor.receiveBuffer(desired.global().buffers().vrrpMonitor());
     ThreadPriority.apply(desired.global().processes().vrrp(), listener);
@@ -393,6 +395,7 @@ final class VrrpEngine implements AutoCloseable {
       recordedPaths.finish();
     }
     promoteSecondaries.close();
+    LocalIgmp.disable(false, listener);
   }
 
   @Override

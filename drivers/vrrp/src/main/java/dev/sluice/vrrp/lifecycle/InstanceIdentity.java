@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The identity by which a reload recognises an instance: its virtual router as others see it (id,
- * family, interface, multicast group or unicast source). Its name is ours alone, and so are
+ * family, interface or VRF, multicast group or unicast source). Its name is ours alone, and so are
  * priority, addresses, timers, version and virtual MAC: they change while it runs, as with
  * keepalived.
  */
@@ -67,6 +67,7 @@ public final class InstanceIdentity {
     VrrpInstance before = running.config();
     return before.virtualRouterId() == next.virtualRouterId()
         && Objects.equals(before.interfaceName(), next.interfaceName())
+        && Objects.equals(before.link().vrf(), next.link().vrf())
         && ipv6(before) == ipv6(next)
         && before.unicast() == next.unicast()
         && (before.unicast()
@@ -87,7 +88,7 @@ public final class InstanceIdentity {
   public static String onWire(VrrpInstance of) {
     return String.join(
         " ",
-        String.valueOf(of.interfaceName()),
+        String.valueOf(of.interfaceName() == null ? of.link().vrf() : of.interfaceName()),
         Integer.toString(of.virtualRouterId()),
         "v" + of.adverts().version(),
         ipv6(of) ? "ipv6" : "ipv4",

@@ -2,6 +2,7 @@ package dev.sluice.vrrp.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.testing.TestNet;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;
@@ -79,6 +80,34 @@ class KeywordsNetnsTest {
       TestNet.await(
           "three announcements", () -> one.counter(VrrpCounter.ARP_SENT) >= 3, one::instance);
     }
+  }
+
+  @Test
+  @Tag("keepalived")
+  void localIgmpIsDisabledAndRestoredAsByKeepalived() {
+    Keepalived.assumePresent();
+    String disabled = "global_defs {\n  disable_local_igmp\n}\n" + instance(51, "");
+    try (TestNet net = new TestNet()) {
+      String ours = net.host(1);
+      String theirs = net.host(2);
+      try (TestRouter one = new TestRouter(ours);
+          Keepalived other = new Keepalived(theirs, disabled)) {
+        one.apply(disabled);
+        assertThat(igmpReports(ours)).isEqualTo("0");
+        TestNet.await("keepalived's sysctl", () -> igmpReports(theirs).equals("0"), other::log);
+        TestNet.await("keepalived's start", () -> other.log().contains("Entering"), other::log);
+        one.apply(instance(51, ""));
+        assertThat(igmpReports(ours)).isEqualTo("1");
+        one.apply(disabled);
+        assertThat(igmpReports(ours)).isEqualTo("0");
+      }
+      assertThat(igmpReports(ours)).isEqualTo(igmpReports(theirs)).isEqualTo("1");
+    }
+  }
+
+  private static String igmpReports(String namespace) {
+    return TestNet.in(
+        namespace, () -> Sysctl.read("net.ipv4.igmp_link_local_mcast_reports").orElseThrow());
   }
 
   @Test

@@ -127,6 +127,9 @@ final class InstanceText {
               ? device
               : device + (vmac.ipvlan() ? ", ipvlan on " : ", vmac on ") + config.interfaceName());
     }
+    if (config.link().vrf() != null) {
+      out.property("VRF", config.link().vrf());
+    }
     if (config.election().strict()) {
       out.property("Enforcing strict VRRP compliance");
     }

@@ -94,7 +94,7 @@ public record VrrpInstance(
    *
    * @param interfaceName null only for unicast with a source address
    * @param vmac null: the addresses are on the interface itself
-   * @param vrf null: none
+   * @param vrf of an instance without an interface; null: the default VRF, or that of the interface
    * @param trackPrimary its failure is a FAULT; false with {@code dont_track_primary}
    * @param syncDaemonInterface the old way to ask for connection synchronisation; null: not asked
    */

@@ -217,7 +217,7 @@ public final class AddressLine {
     }
     Integer scope = RouteNames.SCOPES.get(word.text());
     if (scope == null) {
-      scope = args.context().environment().routeName("rt_scopes", word.text()).orElse(null);
+      scope = args.context().routeNumber("rt_scopes", word.text()).orElse(null);
     }
     if (scope == null && word.text().matches("\\d{1,3}") && Integer.parseInt(word.text()) < 256) {
       scope = Integer.valueOf(word.text());

@@ -165,7 +165,7 @@ public final class RouteLine {
       case "scope" -> scope = orElse(named(RouteNames::scope), scope);
       case "tos", "dsfield" -> tos = orElse(named(RouteNames::tos), tos);
       case "metric", "priority", "preference" -> metricNumber(word);
-      case "realms" -> realms = text(args.require("realms"));
+      case "realms" -> realms = RouteNames.realms(args, text(args.require("realms")));
       case "congctl" -> {
         boolean lock = args.take("lock");
         Word name = args.require("a congestion control");
@@ -184,7 +184,7 @@ public final class RouteLine {
         Word group = args.require("a track_group");
         trackGroup = group == null ? null : TrackGroups.named(args, group, trackGroups);
       }
-      case "vrf" -> args.require("a VRF");
+      case "vrf" -> vrf(args.require("a VRF"));
       case "to" -> {
         Word target = args.require("a destination");
         if (target != null) {
@@ -209,6 +209,26 @@ public final class RouteLine {
 
   private static int orElse(@Nullable Integer value, int otherwise) {
     return value == null ? otherwise : value;
+  }
+
+  /** As keepalived: the table that the VRF has when the file is read. */
+  private void vrf(@Nullable Word name) {
+    Integer found =
+        name == null ? null : args.context().environment().vrfTable(name.text()).orElse(null);
+    if (found != null) {
+      table = found;
+      return;
+    }
+    broken = true;
+    if (name != null) {
+      args.diagnostics()
+          .error(
+              name.at(),
+              "no-such-interface",
+              "there is no VRF '" + name.text() + "'",
+              "the route is ignored",
+              "'ip vrf show' lists the VRFs; for one that comes later, write 'table NUMBER'");
+    }
   }
 
   private static String text(@Nullable Word word) {
@@ -413,7 +433,7 @@ public final class RouteLine {
           weight = value == null ? 1 : value.intValue();
         }
         case "onlink" -> link = true;
-        case "realms" -> hopRealms = text(args.require("realms"));
+        case "realms" -> hopRealms = RouteNames.realms(args, text(args.require("realms")));
         case "encap" -> encap = words();
         default -> {
           args.diagnostics()

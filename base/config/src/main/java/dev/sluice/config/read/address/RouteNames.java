@@ -2,7 +2,9 @@ package dev.sluice.config.read.address;
 
 import dev.sluice.config.table.Args;
 import dev.sluice.config.text.Word;
+import java.util.Arrays;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Numbers that iproute2 has names for. */
@@ -48,11 +50,18 @@ final class RouteNames {
     return of(args, word, "rt_dsfield", Map.of(), 255);
   }
 
+  /** {@code [FROM/]TO} with numbers in place of names. */
+  static String realms(Args args, String text) {
+    return Arrays.stream(text.split("/", -1))
+        .map(realm -> args.context().numbered("rt_realms", realm))
+        .collect(Collectors.joining("/"));
+  }
+
   private static @Nullable Integer of(
       Args args, Word word, String kind, Map<String, Integer> known, int most) {
     Integer found = known.get(word.text());
     if (found == null) {
-      found = args.context().environment().routeName(kind, word.text()).orElse(null);
+      found = args.context().routeNumber(kind, word.text()).orElse(null);
     }
     if (found == null) {
       found = number(word.text(), most);
@@ -64,7 +73,10 @@ final class RouteNames {
               "unknown-value",
               "'" + word.text() + "' is neither a number nor a name of " + kind,
               "it is ignored",
-              "a number up to " + most + ", or a name of /etc/iproute2/" + kind);
+              "a number up to "
+                  + most
+                  + ", or a name of "
+                  + args.context().routeDirectories().etc().resolve(kind));
     }
     return found;
   }

@@ -140,9 +140,15 @@ public final class RuleLine {
         action = target == null ? null : new Action.Goto(target);
       }
       case "nop", "blackhole", "unreachable", "prohibit" -> action = new Action.Plain(word.text());
-      case "realms" -> realms = text("realms");
+      case "realms" -> {
+        String written = text("realms");
+        realms = written == null ? null : RouteNames.realms(args, written);
+      }
       case "suppress_prefixlength", "sup_pl" -> suppressLength = number(word, 0, 128);
-      case "suppress_ifgroup", "sup_group" -> suppressGroup = text("a group");
+      case "suppress_ifgroup", "sup_group" -> {
+        String written = text("a group");
+        suppressGroup = written == null ? null : args.context().numbered("group", written);
+      }
       case "no_track" -> tracked = false;
       case "track_group" -> {
         Word group = args.require("a track_group");

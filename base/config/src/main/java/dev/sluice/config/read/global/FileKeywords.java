@@ -1,5 +1,6 @@
 package dev.sluice.config.read.global;
 
+import dev.sluice.config.RouteDirectories;
 import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
@@ -8,9 +9,13 @@ import dev.sluice.config.table.Types;
 import dev.sluice.config.table.Values;
 import dev.sluice.config.text.Word;
 import dev.sluice.linux.Suggestion;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** {@code global_defs}: includes, dump files and reloads. */
 final class FileKeywords {
@@ -63,14 +68,16 @@ final class FileKeywords {
         .since("2.3")
         .noEffect()
         .meaning("Read by keepalived and never used.");
-    ROWS.value("iproute_usr_dir", Types.text("DIRECTORY"))
+    ROWS.value("iproute_usr_dir", Types.text("DIRECTORY"), FileKeywords::usrDirectory)
+        .standard("/usr/share/iproute2")
         .since("2.3")
-        .notYet()
-        .meaning("Directory of rt_tables and similar files.");
-    ROWS.value("iproute_etc_dir", Types.text("DIRECTORY"))
+        .meaning("Where the lines below look for a name that iproute_etc_dir lacks.");
+    ROWS.value("iproute_etc_dir", Types.text("DIRECTORY"), FileKeywords::etcDirectory)
+        .standard("/etc/iproute2")
         .since("2.3")
-        .notYet()
-        .meaning("Directory of rt_tables and similar files.");
+        .meaning(
+            "Where the lines below look for the names of routing tables, protocols, scopes,"
+                + " realms, TOS values and interface groups.");
   }
 
   private static final Setting<String> RELOAD_CHECK_CONFIG =
@@ -102,6 +109,36 @@ final class FileKeywords {
         new GlobalDefs.Dumps(
             global.get(DATA_USE_INSTANCE), global.get(JSON_VERSION), global.find(STATE_DUMP_FILE)),
         new GlobalDefs.Reload(global.find(RELOAD_CHECK_CONFIG), global.get(ALLOW_EMPTY_RELOAD)));
+  }
+
+  private static @Nullable String usrDirectory(Values global, String directory, Args args) {
+    Path etc = args.context().routeDirectories().etc();
+    return routeDirectory(directory, args, usr -> new RouteDirectories(etc, List.of(usr)));
+  }
+
+  private static @Nullable String etcDirectory(Values global, String directory, Args args) {
+    List<Path> usr = args.context().routeDirectories().usr();
+    return routeDirectory(directory, args, etc -> new RouteDirectories(etc, usr));
+  }
+
+  private static @Nullable String routeDirectory(
+      String directory, Args args, Function<Path, RouteDirectories> with) {
+    try {
+      args.context().routeDirectories(with.apply(Path.of(directory)));
+    } catch (InvalidPathException e) {
+      args.invalid(args.words().get(1), "unknown-value", "this is not a path", e.getReason());
+      return null;
+    }
+    if (args.context().routeNamesUsed()) {
+      args.diagnostics()
+          .lint(
+              args.line(),
+              "iproute-order",
+              "lines above this one use names of iproute2",
+              "they are not looked up in " + directory,
+              "move global_defs to the top of the file");
+    }
+    return directory;
   }
 
   /** The checks from this line on. With a sign, it changes those of the line before. */

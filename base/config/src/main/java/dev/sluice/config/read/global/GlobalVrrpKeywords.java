@@ -168,7 +168,11 @@ public final class GlobalVrrpKeywords {
           .meaning("Prefix of macvlan names for addresses on other interfaces.");
 
   private static final Setting<Boolean> DISABLE_LOCAL_IGMP =
-      VMACS.flag("disable_local_igmp").notYet().meaning("The parent leaves IGMP to the macvlan.");
+      VMACS
+          .flag("disable_local_igmp")
+          .meaning(
+              "Send no IGMP reports for 224.0.0.0/24: net.ipv4.igmp_link_local_mcast_reports is 0"
+                  + " while VRRP runs.");
 
   private GlobalVrrpKeywords() {}
 

@@ -10,10 +10,12 @@ import static dev.sluice.config.read.vrrp.ElectionKeywords.PREEMPT_DELAY;
 import static dev.sluice.config.read.vrrp.ElectionKeywords.STRICT_MODE;
 import static dev.sluice.config.read.vrrp.ElectionKeywords.TIMER_EXPIRED_BACKUP;
 import static dev.sluice.config.read.vrrp.InstanceKeywords.ADVERT_INT;
+import static dev.sluice.config.read.vrrp.InstanceKeywords.INTERFACE;
 import static dev.sluice.config.read.vrrp.InstanceKeywords.PRIORITY;
 import static dev.sluice.config.read.vrrp.InstanceKeywords.STATE;
 import static dev.sluice.config.read.vrrp.InstanceKeywords.VERSION;
 import static dev.sluice.config.read.vrrp.InstanceKeywords.VIRTUAL_ROUTER_ID;
+import static dev.sluice.config.read.vrrp.InstanceKeywords.VRF;
 import static dev.sluice.config.read.vrrp.LinkKeywords.USE_IPVLAN;
 import static dev.sluice.config.read.vrrp.LinkKeywords.USE_VMAC;
 import static dev.sluice.config.read.vrrp.LinkKeywords.USE_VMAC_ADDR;
@@ -47,6 +49,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,6 +117,7 @@ final class InstanceCompletion {
           "write state BACKUP");
       master = false;
     }
+    vrf(b);
     List<UnicastPeer> peers = peers(b, ipv6);
     List<VirtualAddress> addresses = new ArrayList<>(b.addresses);
     List<VirtualAddress> excluded = new ArrayList<>(b.excluded);
@@ -198,6 +202,26 @@ final class InstanceCompletion {
       return priority == 255;
     }
     return b.get(STATE);
+  }
+
+  private void vrf(InstanceBuilder b) {
+    if (b.has(VRF) && b.has(INTERFACE)) {
+      diagnostics.error(
+          b.lineAt(VRF),
+          "vrf-interface",
+          "vrf cannot be combined with interface",
+          "the VRF of " + b.get(INTERFACE).text() + " is used",
+          "remove one of the two");
+    } else if (b.has(VRF)
+        && Stream.concat(b.addresses.stream(), b.excluded.stream())
+            .anyMatch(a -> a.device() == null)) {
+      diagnostics.error(
+          b.lineAt(VRF),
+          "vrf-interface",
+          "instance " + b.name + " has no interface, and a virtual address without 'dev'",
+          "that address is not added",
+          "write 'dev INTERFACE' after each address");
+    }
   }
 
   private List<UnicastPeer> peers(InstanceBuilder b, boolean ipv6) {

@@ -101,7 +101,7 @@ public final class InstanceDefaults {
     boolean unicast = !needsMulticast(b) && isOnDirectorInterface(b);
     b.onDirectorInterface =
         unicast || !b.has(INTERFACE) || b.get(INTERFACE).text().equals(member.interfaceName());
-    if (!b.has(INTERFACE)) {
+    if (!b.has(INTERFACE) && !(b.has(InstanceKeywords.VRF) && (unicast || !b.peers.isEmpty()))) {
       defaultInterface(b);
     }
     if (!unicast

@@ -58,9 +58,8 @@ public final class InstanceKeywords {
           .meaning("VRRP version.");
 
   static final Setting<String> VRF =
-      ROWS.value("vrf", Types.text("NAME"))
-          .notYet()
-          .meaning("VRF of a unicast instance without an interface.");
+      ROWS.value("vrf", Types.text("NAME"), InstanceKeywords::vrf)
+          .meaning("The VRF in which a unicast instance without an interface sends and receives.");
 
   private static final Setting<Boolean> NATIVE_IPV6 =
       ROWS.flag("native_ipv6", InstanceKeywords::nativeIpv6)
@@ -97,6 +96,30 @@ public final class InstanceKeywords {
       return null;
     }
     InterfaceNames.check(args.context(), name);
+    return name;
+  }
+
+  /** As keepalived: the first counts, and below an interface it need not exist. */
+  private static @Nullable String vrf(Values b, String name, Args args) {
+    Word word = args.words().get(1);
+    if (name.equals("lo")) {
+      args.invalid(
+          word, "loopback", "the loopback interface is no VRF", "'ip vrf show' lists them");
+      return null;
+    }
+    if (b.has(VRF)) {
+      args.diagnostics()
+          .error(
+              args.line(),
+              "duplicate",
+              "'vrf' is set above this line",
+              b.get(VRF) + " is used",
+              "keep one of the two");
+      return null;
+    }
+    if (!b.has(INTERFACE)) {
+      InterfaceNames.check(args.context(), word);
+    }
     return name;
   }
 

@@ -56,7 +56,7 @@ final class LinkKeywords {
     return new VrrpInstance.Link(
         InstanceKeywords.interfaceName(b),
         vmac,
-        b.find(VRF),
+        b.has(InstanceKeywords.INTERFACE) ? null : b.find(VRF),
         !b.get(DONT_TRACK_PRIMARY),
         b.get(POLL_CARRIER),
         b.get(PROMOTE_SECONDARIES),

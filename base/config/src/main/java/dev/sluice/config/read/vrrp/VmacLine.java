@@ -57,7 +57,7 @@ final class VmacLine implements ValueType<VmacLine.Value> {
         name = named == null ? null : named.text();
       } else if (text.equals("group")) {
         Word named = args.poll();
-        group = named == null ? null : named.text();
+        group = named == null ? null : args.context().numbered("group", named.text());
       } else if (!ipvlan && text.equals("netlink_notify_msg")) {
         notifies = true;
       } else if (!ipvlan && text.matches(MAC)) {

@@ -100,6 +100,8 @@ public final class VrrpCompletion {
             + family
             + "/"
             + instance.interfaceName()
+            + "/"
+            + instance.link().vrf()
             + (instance.unicast() ? "/" + instance.transport().unicastSource() : "");
     InstanceBuilder other = identities.putIfAbsent(key, b);
     if (other == null) {

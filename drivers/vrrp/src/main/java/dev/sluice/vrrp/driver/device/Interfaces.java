@@ -202,10 +202,13 @@ public final class Interfaces {
     return Optional.empty();
   }
 
-  /** The interface that has an address. */
-  public Optional<Link> holder(InetAddress address) {
-    List<InterfaceAddress> holders = byAddress.get(address);
-    return holders == null ? Optional.empty() : byIndex(holders.getFirst().ifindex());
+  /** Whether an interface is this VRF, or a member of it. */
+  public boolean belongsTo(int ifindex, String vrf) {
+    Link link = links.get(ifindex);
+    Link master = byName.get(vrf);
+    return link != null
+        && master != null
+        && (ifindex == master.index() || link.masterIndex() == master.index());
   }
 
   /** An address wherever it is; empty: nowhere. */
