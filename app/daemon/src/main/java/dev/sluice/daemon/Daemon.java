@@ -11,6 +11,7 @@ import dev.sluice.daemon.process.RuntimeOwner;
 import dev.sluice.daemon.process.StartException;
 import dev.sluice.daemon.process.StartLog;
 import dev.sluice.daemon.reload.AddressWait;
+import dev.sluice.daemon.reload.ReloadFiles;
 import dev.sluice.daemon.reload.ReloadResult;
 import dev.sluice.daemon.systemd.Supervision;
 import dev.sluice.diagnose.otherdaemons.DaemonDirectories;
@@ -26,6 +27,7 @@ import java.net.BindException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.ZoneId;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -56,13 +58,14 @@ public final class Daemon {
 
   private final RunOptions options;
   private final CommandTexts texts;
-  private final Orders orders = new Orders();
+  private final Orders orders;
   private final Dumps dumps;
   private final Optional<SystemdNotify> manager = SystemdNotify.fromEnvironment();
 
   private Daemon(RunOptions options, CommandTexts texts) {
     this.options = options;
     this.texts = texts;
+    this.orders = new Orders(new ReloadFiles(options.runtimeDir(), ZoneId::systemDefault));
     this.dumps =
         new Dumps(
             System.getenv(),
@@ -129,6 +132,7 @@ public final class Daemon {
             Engine.start(
                 options, wait, answers, orders, time -> manager.ifPresent(m -> m.extend(time)))) {
       StartLog.end(options.runtimeDir());
+      orders.files().started();
       answers.started(engine.answers());
       try (Supervision supervision = Supervision.begin(manager, engine)) {
         Supervisor.run(() -> false, () -> serve(engine, supervision));
@@ -244,7 +248,10 @@ public final class Daemon {
 
   private ReloadResult reload(Engine engine, boolean force) {
     ReloadResult result =
-        engine.reloader().reload(force, force ? null : options.conflictingDaemon());
+        orders
+            .files()
+            .during(
+                () -> engine.reloader().reload(force, force ? null : options.conflictingDaemon()));
     if (KeepalivedCompat.isService() && result instanceof ReloadResult.InForce) {
       KeepalivedCompat.activateUnit();
     }

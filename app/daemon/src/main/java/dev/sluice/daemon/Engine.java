@@ -30,6 +30,7 @@ import dev.sluice.linux.ErrorText;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.TemporarySysctls;
 import dev.sluice.linux.process.Orphans;
+import dev.sluice.linux.process.Umask;
 import dev.sluice.linux.state.StateFile;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.report.source.Version;
@@ -189,6 +190,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     }
     GlobalDefs global = loaded.configuration().global();
     parts.scripts.defaults(ScriptUsers.standard(global), global.scripts().supplementaryGroups());
+    Umask.set(global.processes().umaskBits());
     daemonScripts.startup(global.scripts(), endWaits);
     KeyFiles files = KeyFiles.of(loaded.configuration());
     parts.revisions.start(loaded);
@@ -380,7 +382,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     parts.checks.close();
     parts.director.run(new Input.Stopped());
     parts.plane.stop(options.keepPlane());
-    parts.snmp.ended(ending);
+    parts.snmp.ended(ending, configuration.get().global().lvs().flushesOnStop());
     parts.ipvs.stop(options.keepPlane());
   }
 

@@ -1,11 +1,13 @@
 package dev.sluice.daemon;
 
 import dev.sluice.daemon.process.DaemonSignal;
+import dev.sluice.daemon.reload.ReloadFiles;
 import dev.sluice.linux.loop.SignalFd;
 import dev.sluice.linux.thread.Supervisor;
 import dev.sluice.report.dbus.BusService;
 import dev.sluice.report.dump.Dumps;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -25,12 +27,14 @@ final class Orders implements BusService.Daemon, AutoCloseable {
 
   private final BlockingQueue<LifeOrder> queue = new LinkedBlockingQueue<>();
   private final CountDownLatch over = new CountDownLatch(1);
+  private final ReloadFiles files;
 
   /** That is being carried out; null: none. */
   private volatile @Nullable LifeOrder current;
 
   /** Begins to receive signals; call it before other threads are started. */
-  Orders() {
+  Orders(ReloadFiles files) {
+    this.files = files;
     if (Arrays.stream(DaemonSignal.numbers()).allMatch(SignalFd::blocked)) {
       SignalFd signals = SignalFd.open(DaemonSignal.numbers());
       Thread _ = Supervisor.start("sluice-signals", () -> false, () -> read(signals));
@@ -108,10 +112,21 @@ final class Orders implements BusService.Daemon, AutoCloseable {
             });
   }
 
-  /** Waits for the next order. */
+  /** The files by which other programs order and await reloads. */
+  ReloadFiles files() {
+    return files;
+  }
+
+  /** Waits for the next order, which may be a reload whose time has come. */
   LifeOrder take() throws InterruptedException {
     current = null;
-    LifeOrder next = queue.take();
+    LifeOrder next = null;
+    while (next == null) {
+      if (files.isDue(Instant.now())) {
+        reload();
+      }
+      next = queue.poll(files.nanosToNextLook(Instant.now()), TimeUnit.NANOSECONDS);
+    }
     current = next;
     return next;
   }

@@ -17,6 +17,7 @@ import dev.sluice.hooks.script.ScriptUsers;
 import dev.sluice.linux.HostName;
 import dev.sluice.linux.netlink.SourceAddress;
 import dev.sluice.linux.process.Processes;
+import dev.sluice.linux.process.Umask;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -63,7 +64,8 @@ final class RunningConfiguration {
   void restore(Configuration first) {
     parts.choice.configure(first);
     parts.director.run(parts.orders.restore());
-    parts.ipvs.start();
+    // The services of a plane that is adopted have clients.
+    parts.ipvs.start(options.checkers() && first.global().lvs().flush() && !parts.choice.goesOn());
     if (options.checkers()) {
       parts.director.run(new Input.ChangesRestored(parts.overrides.load()));
     }
@@ -98,6 +100,8 @@ final class RunningConfiguration {
       parts.kubernetes.configure(next, written);
     }
     parts.scripts.defaults(user, next.global().scripts().supplementaryGroups());
+    Umask.set(next.global().processes().umaskBits());
+    parts.reloadFiles.configure(next);
     parts.notifier.configuration(next, user);
     String processName = next.global().processes().name();
     if (processName != null) {

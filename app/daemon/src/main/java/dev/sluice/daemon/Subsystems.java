@@ -32,6 +32,7 @@ import dev.sluice.daemon.override.OverrideKeeper;
 import dev.sluice.daemon.plane.PlaneChoice;
 import dev.sluice.daemon.process.HeapReclaimer;
 import dev.sluice.daemon.process.RunOptions;
+import dev.sluice.daemon.reload.ReloadFiles;
 import dev.sluice.daemon.sync.SyncService;
 import dev.sluice.daemon.vrrp.VrrpService;
 import dev.sluice.diagnose.splitbrain.RivalWatch;
@@ -105,6 +106,7 @@ final class Subsystems {
   final HttpService http;
   final SnmpService snmp;
   final BusService dbus;
+  final ReloadFiles reloadFiles;
 
   /**
    * Connects the parts; none runs until it gets a configuration.
@@ -184,6 +186,7 @@ final class Subsystems {
                     changes::carryOut,
                     configuration::changeInstances));
     dbus = new BusService(vrrp, signals);
+    reloadFiles = signals.files();
   }
 
   private static Options directorOptions(RunOptions options) {

@@ -179,7 +179,8 @@ public final class Director {
       case Input.Stopping _ -> beginToStop(now);
       case Input.AddressesReleased _ -> parts.stop().onReleased(now);
       case Input.Stopped _ -> {
-        parts.services().stop(now);
+        boolean flush = configuration != null && configuration.global().lvs().flushesOnStop();
+        parts.services().stop(flush, now);
         stopped = true;
       }
     }

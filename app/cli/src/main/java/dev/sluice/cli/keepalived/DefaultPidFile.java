@@ -13,8 +13,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Where keepalived writes its pid without {@code -p}. */
 final class DefaultPidFile {
-  private static final Path FOLDER = Path.of("/run/keepalived");
-
   private DefaultPidFile() {}
 
   /** It depends on the lines {@code instance}, {@code net_namespace} and {@code use_pid_dir}. */
@@ -26,13 +24,7 @@ final class DefaultPidFile {
         ConfigLoader.load(file, ConfigEnvironment.ofThisMachine(configId))
             .configuration()
             .process();
-    String namespace = process.networkNamespace();
-    String instance = process.instance();
-    if (namespace == null && instance == null && !process.usePidDirectory()) {
-      return DaemonDirectories.KEEPALIVED_PID;
-    }
-    return (namespace == null ? FOLDER : FOLDER.resolve(namespace))
-        .resolve(instance == null ? "keepalived.pid" : "keepalived_" + instance + ".pid");
+    return DaemonDirectories.keepalivedFile(process, ".pid");
   }
 
   /** Spares most starts a second parse. */

@@ -103,8 +103,8 @@ public final class Ipvs implements IpvsSource {
    * configuration, or with the next change where there is none: in between the pinned plane would
    * lose the one or the other.
    */
-  public void start() {
-    IpvsRules kept = store.load();
+  public void start(boolean flush) {
+    IpvsRules kept = flush ? store.flush() : store.load();
     if (kept == null) {
       return;
     }

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * namespace in the state directory. A boot invalidates it, like the kernel's own rules.
  */
 public final class ManualRuleStore {
+  private static final System.Logger LOG = System.getLogger(ManualRuleStore.class.getName());
   private static final Path BOOT = Path.of("/proc/sys/kernel/random/boot_id");
   private static final Path NAMESPACE = Path.of("/proc/thread-self/ns/net");
 
@@ -71,6 +72,21 @@ public final class ManualRuleStore {
     return kept.load(ManualRuleStore::parse)
         .filter(rules -> rules.boot().equals(boot))
         .orElse(null);
+  }
+
+  /** {@code lvs_flush}: forgets the services, and answers with the timeouts and sync daemons. */
+  @Nullable IpvsRules flush() {
+    IpvsRules before = load();
+    if (before == null || before.rules().isEmpty()) {
+      return before;
+    }
+    LOG.log(
+        System.Logger.Level.INFO,
+        "lvs_flush: dropped {0} services that were added with ipvsadm",
+        before.rules().size());
+    List<IpvsDaemon> daemons = Objects.requireNonNullElse(before.daemons(), List.of());
+    save(ManualRuleTable.empty(), before.timeouts(), daemons);
+    return new IpvsRules(boot, List.of(), before.timeouts(), daemons);
   }
 
   private static IpvsRules parse(String json) {

@@ -59,6 +59,17 @@ class ManualRuleStoreTest {
   }
 
   @Test
+  void aFlushForgetsTheServicesAndKeepsTheTimeouts() {
+    var timeouts = new IpvsChange.Timeouts(1, 2, 3);
+    new ManualRuleStore(folder, "7", "boot", Runnable::run).save(table(), timeouts, List.of());
+    var left =
+        Objects.requireNonNull(new ManualRuleStore(folder, "7", "boot", Runnable::run).flush());
+    assertThat(left.rules()).isEmpty();
+    assertThat(left.timeouts()).isEqualTo(timeouts);
+    assertThat(new ManualRuleStore(folder, "7", "boot", Runnable::run).load()).isEqualTo(left);
+  }
+
+  @Test
   void aVersionWithoutSyncDaemonsMayHaveSavedIt() throws IOException {
     Files.writeString(folder.resolve("ipvs-7.json"), "{\"boot\":\"boot\",\"rules\":[]}");
     var kept = new ManualRuleStore(folder, "7", "boot", Runnable::run).load();

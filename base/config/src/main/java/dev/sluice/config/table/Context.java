@@ -129,6 +129,18 @@ public final class Context {
   }
 
   /**
+   * Says once a load that something is read and has no effect.
+   *
+   * @param what in the words of a message, quotes included
+   */
+  public void noEffect(TextSpan at, String what, String remedy) {
+    notes++;
+    if (announced.add(what)) {
+      diagnostics.info(at, "no-effect", what + " is accepted, but has no effect", "", remedy);
+    }
+  }
+
+  /**
    * Notes that a keyword stands in a block and gave nothing: a later message must not say that it
    * is missing.
    *

@@ -249,6 +249,12 @@ public final class Parser {
           "it is accepted",
           row.deprecation());
     }
+    if (row.built() == Keyword.Built.NO_EFFECT) {
+      context.noEffect(
+          word.at(),
+          "'" + word.text() + "'",
+          "'sluice check --explain " + row.name() + "' says why");
+    }
     if (row.built() == Keyword.Built.UNSUPPORTED) {
       context.notYet(word.at(), "'" + word.text() + "'");
     }

@@ -175,7 +175,7 @@ final class Spawner {
   }
 
   private static List<String> command(Subprocess.Spec spec) throws IOException {
-    List<String> command = new ArrayList<>();
+    List<String> command = new ArrayList<>(Umask.launcher());
     command.addAll(List.of(launcher(spec), "--pdeathsig", spec.independent() ? "clear" : "KILL"));
     command.addAll(identity(spec));
     command.add("--");

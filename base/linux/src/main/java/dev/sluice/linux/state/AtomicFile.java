@@ -11,6 +11,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 import java.util.Set;
@@ -84,6 +86,20 @@ public final class AtomicFile {
   /** The same with bytes. */
   public static void write(Path file, byte[] text, String permissions) throws IOException {
     withDraft(file, text, permissions, draft -> rename(draft, file));
+  }
+
+  /** The same with exactly these permissions, whatever the umask of the process. */
+  public static void write(Path file, String text, Set<PosixFilePermission> permissions)
+      throws IOException {
+    withDraft(
+        file,
+        text.getBytes(StandardCharsets.UTF_8),
+        "rw-------",
+        draft -> {
+          Files.getFileAttributeView(draft, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
+              .setPermissions(permissions);
+          rename(draft, file);
+        });
   }
 
   /** As {@link #write}; the file and its folder are on the disk when it returns. */

@@ -163,9 +163,9 @@ final class Pools {
   }
 
   /** Ends all pools. */
-  void stop(long now) {
+  void stop(boolean flush, long now) {
     for (VirtualServer.Key key : List.copyOf(pools.keySet())) {
-      step(key, new PoolInput.Stopping(), now);
+      step(key, new PoolInput.Stopping(flush), now);
     }
   }
 

@@ -228,8 +228,8 @@ public final class ServiceFlow {
   }
 
   /** Ends the pools. */
-  public void stop(Moment now) {
-    catalog.pools().stop(now.nanos());
+  public void stop(boolean flush, Moment now) {
+    catalog.pools().stop(flush, now.nanos());
   }
 
   // --- steps, in their order

@@ -90,6 +90,6 @@ public sealed interface PoolInput {
   /** A reload dropped the service. */
   record Removed() implements PoolInput {}
 
-  /** The daemon stops. */
-  record Stopping() implements PoolInput {}
+  /** The daemon stops; {@code flush}: with {@code lvs_flush_on_stop}. */
+  record Stopping(boolean flush) implements PoolInput {}
 }

@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  *   Reconfigured  removed servers that were alive: RealDown; kept servers keep their verdicts;
  *                 then as Started
  *   Removed       every alive server: RealDown; QuorumLost when it was up
- *   Stopping      omega: every alive server: RealDown; then QuorumLost in any case; else nothing
+ *   Stopping      omega: every alive server: RealDown, unless flushed; then QuorumLost; else nothing
  * </pre>
  *
  * <p>{@link Quorum} has the rules of the quorum, {@link DesiredService} what the table gets.
@@ -145,7 +145,7 @@ public final class ServicePool {
       case PoolInput.Tick() -> grown(nowNanos);
       case PoolInput.Reconfigured change -> reconfigured(change, nowNanos);
       case PoolInput.Removed() -> removed(nowNanos);
-      case PoolInput.Stopping() -> stopping(nowNanos);
+      case PoolInput.Stopping(boolean flush) -> stopping(flush, nowNanos);
     };
   }
 
@@ -565,12 +565,12 @@ public final class ServicePool {
     return new Step(ended(nowNanos), events);
   }
 
-  private Step stopping(long nowNanos) {
+  private Step stopping(boolean flush, long nowNanos) {
     String cause = "stopping";
     var events = new ArrayList<PoolEvent>();
     if (config.pool().omega()) {
       for (Member m : members) {
-        if (m.alive()) {
+        if (m.alive() && !flush) {
           events.add(down(m, cause));
         }
       }

@@ -57,16 +57,23 @@ class PoolReloadTest extends PoolFixture {
     setup.omega = true;
     start();
     down(2);
-    assertThat(feed(new PoolInput.Stopping())).isEqualTo("down1 down3 quorum-0/1");
-    assertThat(feed(new PoolInput.Stopping())).isEmpty();
+    assertThat(feed(new PoolInput.Stopping(false))).isEqualTo("down1 down3 quorum-0/1");
+    assertThat(feed(new PoolInput.Stopping(false))).isEmpty();
     assertThat(down(1)).isEmpty();
+  }
+
+  @Test
+  void aFlushAtTheStopRunsOnlyTheScriptOfTheQuorum() {
+    setup.omega = true;
+    start();
+    assertThat(feed(new PoolInput.Stopping(true))).isEqualTo("quorum-0/1");
   }
 
   @Test
   void withoutOmegaAStopIsSilentButARemovalIsNot() {
     start();
     ServicePool before = pool;
-    assertThat(feed(new PoolInput.Stopping())).isEmpty();
+    assertThat(feed(new PoolInput.Stopping(false))).isEmpty();
     pool = before;
     down(3);
     assertThat(feed(new PoolInput.Removed())).isEqualTo("down1 down2 quorum-0/1");

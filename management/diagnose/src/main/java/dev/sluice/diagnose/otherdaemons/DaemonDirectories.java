@@ -1,6 +1,7 @@
 package dev.sluice.diagnose.otherdaemons;
 
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.config.model.global.ProcessSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -30,6 +31,23 @@ public final class DaemonDirectories {
   private static final int NAME_LENGTH = 36;
 
   private DaemonDirectories() {}
+
+  /**
+   * The default place of keepalived's pid file, or of a file beside it. It depends on the lines
+   * {@code instance}, {@code net_namespace} and {@code use_pid_dir}.
+   *
+   * @param extension such as {@code .pid}
+   */
+  public static Path keepalivedFile(ProcessSettings process, String extension) {
+    String namespace = process.networkNamespace();
+    String instance = process.instance();
+    if (namespace == null && instance == null && !process.usePidDirectory()) {
+      return KEEPALIVED_PID.resolveSibling("keepalived" + extension);
+    }
+    Path folder = KEEPALIVED_PID.resolveSibling("keepalived");
+    return (namespace == null ? folder : folder.resolve(namespace))
+        .resolve((instance == null ? "keepalived" : "keepalived_" + instance) + extension);
+  }
 
   /** The directories of the daemon with this pid file, whether it runs or not. */
   public static RuntimeDir of(Path pidFile) {

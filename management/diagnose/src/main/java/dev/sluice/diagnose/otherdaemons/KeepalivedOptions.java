@@ -193,14 +193,14 @@ public record KeepalivedOptions(
         case "snmp-agent-socket" -> snmp = new SnmpOption(snmp.all(), value);
         case "namespace" ->
             throw new BadLineException(
-                "--namespace is not implemented; start sluice inside it: 'ip netns exec "
+                "--namespace is not supported; start sluice inside it: 'ip netns exec "
                     + value
                     + " sluice ...' with a --pid or --runtime-dir of its own");
         case "config-id" -> configId = value;
         case "config-fd" ->
             throw new BadLineException("--config-fd is internal to keepalived; give a FILE");
         case "genhash" ->
-            throw new BadLineException("--genhash is not implemented; use 'curl -s URL | md5sum'");
+            throw new BadLineException("--genhash is not supported; use 'curl -s URL | md5sum'");
         default -> without.add(noEffect(given.option()));
       }
     }
@@ -216,7 +216,13 @@ public record KeepalivedOptions(
             case "dont-respawn" -> "there are no child processes to restart";
             case "core-dump", "core-dump-pattern", "no-mem-check", "perf", "debug" ->
                 "it is about keepalived's C code";
-            default -> "not implemented";
+            case "umask" -> "write 'umask' in global_defs instead";
+            case "log-facility", "no-syslog" ->
+                "sluice logs to syslog with a fixed facility, or with -n -l to the console";
+            case "dump-conf" -> "SIGUSR1 writes the configuration to a file";
+            case "address-monitoring" -> "sluice does not log the addresses of other programs";
+            case "dont-release-vrrp" -> "a stop always removes the VIPs";
+            default -> "sluice has no such setting";
           };
       String letter = option.letter() == 0 ? "" : "-" + option.letter() + ", ";
       return letter + "--" + option.name() + " changes nothing: " + why;

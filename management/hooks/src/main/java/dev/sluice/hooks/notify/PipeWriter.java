@@ -8,10 +8,10 @@ import dev.sluice.linux.Accounts;
 import dev.sluice.linux.ByteText;
 import dev.sluice.linux.loop.NamedPipe;
 import dev.sluice.linux.process.Subprocess;
+import dev.sluice.linux.process.Umask;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -115,7 +115,7 @@ final class PipeWriter implements AutoCloseable {
     NamedPipe pipe =
         NamedPipe.open(
             Path.of(Objects.requireNonNull(config.path())),
-            PosixFilePermissions.fromString("rw-r--r--"),
+            Umask.permissions("rw-r--r--", "rw-r--r--"),
             uid,
             gid);
     var writer = new PipeWriter(config, pipe, runner, timers, journal, newcomer);

@@ -2,6 +2,7 @@ package dev.sluice.report.dump;
 
 import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.config.model.global.ProcessSettings;
+import dev.sluice.linux.process.Umask;
 import dev.sluice.linux.state.AtomicFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -49,8 +50,8 @@ final class DumpFiles {
     return name.substring(0, dot) + between + name.substring(dot);
   }
 
-  /** Mode 0600, as keepalived's. */
+  /** Mode 0600, or what {@code umask} leaves, as keepalived's. */
   static void write(Path file, String text) throws IOException {
-    AtomicFile.write(file, text, "rw-------");
+    AtomicFile.write(file, text, Umask.permissions("rw-rw-rw-", "rw-------"));
   }
 }

@@ -88,7 +88,7 @@ final class GlobalText {
     out.head("Default script uid:gid " + DumpPhrases.owner(global.scripts().user(), null));
     out.head("rs_init_notifies = " + (global.lvs().notifyInitialState() ? 1 : 0));
     out.head("no_checker_emails = " + (global.mail().noChecker() ? 1 : 0));
-    out.head("umask = " + global.processes().umask());
+    out.head("umask = " + or(global.processes().umask(), "0177"));
   }
 
   private static String ipvs(ProcessSettings process) {

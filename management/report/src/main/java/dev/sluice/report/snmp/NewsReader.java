@@ -96,12 +96,12 @@ final class NewsReader {
    * The end of a service without {@code omega}, of which the journal has nothing: keepalived runs
    * no script then, and notifies all the same ({@code clear_service_rs}).
    */
-  static List<News> ofEnd(ServicePool pool) {
+  static List<News> ofEnd(ServicePool pool, boolean flush) {
     var all = new ArrayList<News>();
     if (!pool.config().pool().omega()) {
       PoolStatus status = pool.status();
       // Behind a sorry server they were out already.
-      if (status.quorumUp() || status.sorry() == null) {
+      if (!flush && (status.quorumUp() || status.sorry() == null)) {
         status.reals().stream()
             .filter(PoolStatus.Real::alive)
             .forEach(real -> all.add(new News.Real(pool.key(), real.key(), false)));

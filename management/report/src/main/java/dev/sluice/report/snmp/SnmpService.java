@@ -61,10 +61,10 @@ public final class SnmpService implements Consumer<JournalEvent>, AutoCloseable 
   }
 
   /** Notifies of the services that have ended with the daemon, as they were before. */
-  public void ended(List<ServicePool> pools) {
+  public void ended(List<ServicePool> pools, boolean flush) {
     Snmp snmp = running;
     if (snmp != null && snmp.notifies()) {
-      pools.forEach(pool -> NewsReader.ofEnd(pool).forEach(snmp::tell));
+      pools.forEach(pool -> NewsReader.ofEnd(pool, flush).forEach(snmp::tell));
     }
   }
 

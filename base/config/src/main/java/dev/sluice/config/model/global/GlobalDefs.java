@@ -34,20 +34,25 @@ public record GlobalDefs(
   /**
    * Names and priorities of processes.
    *
-   * @param umask octal, or the symbols as written
+   * @param umask octal, with a leading 0; null: the file has none
    * @param maxAutoPriority real-time priority that lateness may lead to; 0: off; -1: silent
    * @param randomSeed null: the time
    */
   public record Processes(
       @Nullable String name,
-      String umask,
+      @Nullable String umask,
       ChildProcess vrrp,
       ChildProcess checker,
       ChildProcess bfd,
       int maxAutoPriority,
       Duration minAutoPriorityDelay,
       @Nullable Long randomSeed,
-      boolean checkerLogAllFailures) {}
+      boolean checkerLogAllFailures) {
+    /** The bits of {@link #umask}. */
+    public @Nullable Integer umaskBits() {
+      return umask == null ? null : Integer.valueOf(umask, 8);
+    }
+  }
 
   /**
    * How one of keepalived's processes runs.
@@ -101,8 +106,15 @@ public record GlobalDefs(
    *
    * @param checkLog null: no check before a reload; empty: checked, not logged
    * @param allowEmpty whether a reload may leave nothing of what runs
+   * @param reloadFile exists during a reload; null: none; empty: under keepalived's name
+   * @param reloadTimeFile has the time of the next reload; null: none
    */
-  public record Reload(@Nullable String checkLog, boolean allowEmpty) {}
+  public record Reload(
+      @Nullable String checkLog,
+      boolean allowEmpty,
+      @Nullable String reloadFile,
+      @Nullable String reloadTimeFile,
+      boolean reloadRepeat) {}
 
   /**
    * Mail. A null alert switch is unset: checkers mail, VRRP does not.
@@ -174,7 +186,12 @@ public record GlobalDefs(
       @Nullable SyncDaemon syncDaemon,
       boolean notifyInitialState,
       Duration vsStatisticsInterval,
-      Duration rsStatisticsInterval) {}
+      Duration rsStatisticsInterval) {
+    /** Whether services end as a whole at a stop, without a word about each of their servers. */
+    public boolean flushesOnStop() {
+      return flushOnStop != FlushOnStop.NO;
+    }
+  }
 
   /** Timeouts of connections; null: the kernel's. */
   public record Timeouts(

@@ -81,7 +81,7 @@ final class UrlKeywords {
         .value("regex_stack", Types.text("START MAX"), (_, _, args) -> args.rest())
         .noEffect()
         .fromOutside()
-        .meaning("PCRE2 stack sizes.");
+        .meaning("PCRE2 stack sizes; sluice has its own limits for a search.");
   }
 
   private static final Setting<Boolean> URL_TLS_COMPLIANT =
@@ -206,7 +206,11 @@ final class UrlKeywords {
       if (Pcre2.OPTIONS.containsKey(word.text())) {
         options.add(word.text());
       } else {
-        args.notYet(word, "the regex option " + word.text());
+        args.context()
+            .noEffect(
+                word.at(),
+                "the regex option '" + word.text() + "'",
+                "keepalived does not know it either: correct or remove it");
       }
     }
     return options;

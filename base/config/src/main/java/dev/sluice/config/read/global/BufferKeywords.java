@@ -22,7 +22,8 @@ public final class BufferKeywords {
     ROWS.value("vrrp_rx_bufs_multiplier", Types.integer(1, Integer.MAX_VALUE))
         .byDefault(3)
         .noEffect()
-        .meaning("Number of adverts that the buffer holds.");
+        .meaning(
+            "Number of adverts that the buffer holds; sluice takes 1 MiB, or vrrp_rx_bufs_policy's bytes.");
     Size.declare("vrrp_netlink_cmd", Built.NO_EFFECT);
   }
 
@@ -47,16 +48,17 @@ public final class BufferKeywords {
   /** The rows of one buffer. */
   private record Size(Setting<Integer> bytes, Setting<Boolean> forced) {
     static Size declare(String prefix, Built built) {
+      String end = built == Built.YES ? "." : "; sluice sizes this buffer by itself.";
       return new Size(
           ROWS.value(prefix + "_rcv_bufs", Types.integer(1, Integer.MAX_VALUE))
               .byDefault(0)
               .standard("some MiB")
               .as(built)
-              .meaning("Receive buffer in bytes."),
+              .meaning("Receive buffer in bytes" + end),
           ROWS.value(prefix + "_rcv_bufs_force", Types.optionalBool())
               .byDefault(false)
               .as(built)
-              .meaning("Set it even above the system's limit."));
+              .meaning("Set it even above the system's limit" + end));
     }
 
     @Nullable Buffer build(Values global) {

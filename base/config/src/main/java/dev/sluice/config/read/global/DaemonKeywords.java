@@ -26,8 +26,8 @@ public final class DaemonKeywords {
   private static final Setting<String> NET_NAMESPACE_IPVS =
       ROWS.value("net_namespace_ipvs", Types.optional(Types.text("NAME"), ""))
           .standard("net_namespace")
-          .notYet()
-          .meaning("Namespace of IPVS; without a name, the original one.");
+          .noEffect()
+          .meaning("Namespace of IPVS; sluice forwards in the namespace in which it runs.");
 
   static {
     ROWS.flag("namespace_with_ipsets")

@@ -36,11 +36,13 @@ final class FileKeywords {
 
   static {
     ROWS.value("config_save_dir", Types.text("DIRECTORY"))
-        .notYet()
-        .meaning("Where a copy of the configuration is kept.");
+        .noEffect()
+        .meaning(
+            "Where copies of the configuration are kept; sluice keeps running.conf and"
+                + " previous.conf in its state directory.");
     ROWS.value("tmp_config_directory", Types.text("DIRECTORY"))
-        .notYet()
-        .meaning("Where the copy is stored while it is read.");
+        .noEffect()
+        .meaning("Where a copy is stored for the child processes; sluice has none.");
   }
 
   private static final Setting<Boolean> DATA_USE_INSTANCE =
@@ -85,15 +87,21 @@ final class FileKeywords {
           .standard("off")
           .meaning("Check the configuration before a reload; sluice always does.");
 
-  static {
-    ROWS.value("reload_time_file", Types.text("FILE"))
-        .notYet()
-        .meaning("File that holds a time to reload at.");
-    ROWS.flag("reload_repeat").notYet().meaning("Reload at that time every day.");
-    ROWS.value("reload_file", Types.optional(Types.text("FILE"), ""))
-        .notYet()
-        .meaning("A file that exists during a reload.");
-  }
+  private static final Setting<String> RELOAD_TIME_FILE =
+      ROWS.value("reload_time_file", Types.text("FILE"))
+          .meaning(
+              "Reload at the time in this file, and delete it: [[YY]YY-MM-DD ]HH:MM:SS, with Z at"
+                  + " the end for UTC.");
+
+  private static final Setting<Boolean> RELOAD_REPEAT =
+      ROWS.flag("reload_repeat")
+          .meaning("Keep a reload_time_file that has no date, and reload at its time every day.");
+
+  private static final Setting<String> RELOAD_FILE =
+      ROWS.value("reload_file", Types.optional(Types.text("FILE"), ""))
+          .meaning(
+              "A file that is emptied or created when a reload begins, and deleted when it ends;"
+                  + " without FILE, /run/keepalived.reload.");
 
   private static final Setting<Boolean> ALLOW_EMPTY_RELOAD =
       ROWS.flag("allow_empty_reload")
@@ -108,7 +116,12 @@ final class FileKeywords {
     return new GlobalDefs.Files(
         new GlobalDefs.Dumps(
             global.get(DATA_USE_INSTANCE), global.get(JSON_VERSION), global.find(STATE_DUMP_FILE)),
-        new GlobalDefs.Reload(global.find(RELOAD_CHECK_CONFIG), global.get(ALLOW_EMPTY_RELOAD)));
+        new GlobalDefs.Reload(
+            global.find(RELOAD_CHECK_CONFIG),
+            global.get(ALLOW_EMPTY_RELOAD),
+            global.find(RELOAD_FILE),
+            global.find(RELOAD_TIME_FILE),
+            global.get(RELOAD_REPEAT)));
   }
 
   private static @Nullable String usrDirectory(Values global, String directory, Args args) {

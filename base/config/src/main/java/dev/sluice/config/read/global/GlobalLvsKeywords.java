@@ -49,7 +49,10 @@ public final class GlobalLvsKeywords {
                   + " lvs_settings take precedence.");
 
   private static final Setting<Boolean> LVS_FLUSH =
-      ROWS.flag("lvs_flush").notYet().meaning("Flush the whole table at startup.");
+      ROWS.flag("lvs_flush")
+          .meaning(
+              "At a start, drop the services that were added with ipvsadm before, unless the"
+                  + " daemon adopts the plane that forwards them. Other programs' IPVS entries stay.");
 
   private static final Setting<FlushOnStop> LVS_FLUSH_ON_STOP =
       ROWS.value(
@@ -59,8 +62,10 @@ public final class GlobalLvsKeywords {
           .byDefault(FlushOnStop.NO)
           .standard("off")
           .alias("lvs_flush_onstop")
-          .notYet()
-          .meaning("Flush the table on shutdown; with VS, delete whole virtual servers.");
+          .meaning(
+              "A stop reports no single real server as down, even with omega. sluice's services"
+                  + " are removed as at any stop, with or without VS; other programs' IPVS entries"
+                  + " stay, and so does all with --keep-plane.");
 
   public static final Setting<SyncLine> LVS_SYNC_DAEMON =
       ROWS.value(
@@ -75,16 +80,16 @@ public final class GlobalLvsKeywords {
   static {
     ROWS.value("nftables_ipvs", Types.optional(Types.text("TABLE"), "keepalived_ipvs"))
         .standard("keepalived_ipvs")
-        .notYet()
-        .meaning("Table of the marks for groups with ranges.");
+        .noEffect()
+        .meaning("Table of the marks for groups with ranges; sluice serves groups without marks.");
     ROWS.value("nftables_ipvs_priority", Types.integer(Integer.MIN_VALUE, Integer.MAX_VALUE))
         .byDefault(-1)
-        .notYet()
-        .meaning("Priority of its chains.");
+        .noEffect()
+        .meaning("Priority of the chains of nftables_ipvs, which sluice does not need.");
     ROWS.value("nftables_ipvs_start_fwmark", Types.longInteger(1, 0xffffffffL))
         .byDefault(1000L)
-        .notYet()
-        .meaning("First of the marks.");
+        .noEffect()
+        .meaning("First of the marks of nftables_ipvs, which sluice does not need.");
   }
 
   private static final Setting<Boolean> RS_INIT_NOTIFIES =

@@ -48,30 +48,33 @@ public final class ProcessKeywords {
           .meaning("Log every failed check, not only the first and the last.");
 
   private static final Setting<String> UMASK =
-      ROWS.value("umask", new Umask())
-          .byDefault("0177")
-          .notYet()
-          .meaning("File mode creation mask.");
+      ROWS.value("umask", new UmaskType())
+          .meaning(
+              "Mode mask of scripts, dump files and notify FIFOs, such as 027. sluice's own files"
+                  + " and sockets keep their modes.");
 
-  // VRRP's thread has the real-time class anyway, and is never killed for what it uses.
-  private static final Child VRRP = Child.declare("vrrp", Built.YES, Built.NO_EFFECT);
+  private static final Child VRRP =
+      Child.declare("vrrp", Built.YES, "sluice's VRRP thread is real-time where permitted");
   private static final Child CHECKER =
-      Child.declare("checker", Built.UNSUPPORTED, Built.UNSUPPORTED);
-  private static final Child BFD = Child.declare("bfd", Built.UNSUPPORTED, Built.UNSUPPORTED);
+      Child.declare(
+          "checker", Built.NO_EFFECT, "checks are threads of the daemon, and have its priority");
+  private static final Child BFD =
+      Child.declare("bfd", Built.NO_EFFECT, "sluice's BFD thread is real-time where permitted");
 
   private static final Setting<Integer> MAX_AUTO_PRIORITY =
       ROWS.value("max_auto_priority", Types.optional(Types.integer(-1, 99), 99))
           .byDefault(0)
           .noEffect()
           .meaning(
-              "Highest real-time priority to switch to when timers run late; -1 also"
-                  + " disables the log message.");
+              "Highest real-time priority to switch to when timers run late; sluice's"
+                  + " VRRP and BFD threads are real-time from the start, where permitted.");
 
   private static final Setting<Integer> MIN_AUTO_PRIORITY_DELAY =
       ROWS.value("min_auto_priority_delay", Types.integer(1, 10_000_000))
           .byDefault(1_000_000)
           .noEffect()
-          .meaning("Timer delay that triggers this, in microseconds.");
+          .meaning(
+              "Timer delay that triggers max_auto_priority, in microseconds; sluice needs none.");
 
   private static final Setting<Long> RANDOM_SEED =
       ROWS.value("random_seed", Types.longInteger(0, 0xffffffffL), ProcessKeywords::seed)
@@ -83,7 +86,7 @@ public final class ProcessKeywords {
   static GlobalDefs.Processes build(Values global) {
     return new GlobalDefs.Processes(
         global.find(PROCESS_NAME),
-        global.get(UMASK),
+        global.find(UMASK),
         VRRP.build(global),
         CHECKER.build(global),
         BFD.build(global),
@@ -98,7 +101,7 @@ public final class ProcessKeywords {
         .value(process + "_process_name", Types.text("NAME", 15))
         .noEffect()
         .standard("keepalived")
-        .meaning("Name of the " + process + " process, 15 characters at most.");
+        .meaning("Name of the " + process + " process; sluice is a single process.");
   }
 
   /** The rows that each process has. */
@@ -108,29 +111,44 @@ public final class ProcessKeywords {
       Setting<Integer> realTime,
       Setting<Long> limit,
       Setting<List<Integer>> cpus) {
-    static Child declare(String name, Built scheduling, Built limits) {
+    /**
+     * Declares them.
+     *
+     * @param instead why priorities and limits have no effect
+     */
+    static Child declare(String name, Built scheduling, String instead) {
+      boolean acts = scheduling == Built.YES;
+      String why = "; " + instead + ".";
       return new Child(
           ROWS.value(name + "_priority", Types.integer(-20, 19))
               .byDefault(0)
-              .as(limits)
-              .meaning("Nice value of the " + name + " process."),
-          ROWS.flag(name + "_no_swap").as(scheduling).meaning("Keep the process in memory."),
+              .noEffect()
+              .meaning("Nice value of the " + name + " process" + why),
+          ROWS.flag(name + "_no_swap")
+              .as(scheduling)
+              .meaning(
+                  "Keep the process in memory"
+                      + (acts ? "." : "; sluice is one process, which vrrp_no_swap keeps there.")),
           ROWS.value(name + "_rt_priority", new Clamped(1, 99))
               .byDefault(0)
               .standard("off")
               .as(scheduling)
               .absentIsError()
-              .meaning("Real-time priority."),
+              .meaning("Real-time priority" + (acts ? "." : why)),
           ROWS.value(name + "_rlimit_rttime", Types.longInteger(1, Long.MAX_VALUE / 2))
               .byDefault(10_000L)
               .alias(name + "_rlimit_rtime")
-              .as(limits)
-              .meaning("CPU limit under real-time scheduling, in microseconds."),
+              .noEffect()
+              .meaning(
+                  "CPU limit under real-time scheduling, in microseconds; it would end all of"
+                      + " sluice, which is one process."),
           ROWS.value(name + "_cpu_affinity", Types.integers(0, 4095))
               .standard("all")
               .as(scheduling)
               .absentIsError()
-              .meaning("CPUs to run on."));
+              .meaning(
+                  "CPUs to run on"
+                      + (acts ? "." : "; sluice is one process, so use systemd's CPUAffinity.")));
     }
 
     ChildProcess build(Values global) {
@@ -146,55 +164,6 @@ public final class ProcessKeywords {
   private static Long seed(Values global, Long seed, Args args) {
     args.context().reader().seed(seed);
     return seed;
-  }
-
-  /** Three octal digits, or the symbols of stat.h. */
-  private static final class Umask implements ValueType<String> {
-    private static final List<String> SYMBOLS =
-        List.of(
-            "IRUSR", "IWUSR", "IXUSR", "IRGRP", "IWGRP", "IXGRP", "IROTH", "IWOTH", "IXOTH",
-            "IRWXU", "IRWXG", "IRWXO", "|");
-
-    @Override
-    public String syntax() {
-      return "OCTAL|IRUSR …";
-    }
-
-    @Override
-    public @Nullable String read(Args args) {
-      Word word = args.require("a mask");
-      if (word == null) {
-        return null;
-      }
-      boolean octal = word.text().matches("0?[0-7]{1,3}");
-      boolean symbols = true;
-      for (String part : word.text().split("\\|", -1)) {
-        symbols &= SYMBOLS.contains(part);
-      }
-      if (!octal && !symbols) {
-        args.invalid(
-            word,
-            "not-a-mask",
-            "'" + word.text() + "' is not a mode mask",
-            "three octal digits, or IRUSR|IWUSR …");
-        return null;
-      }
-      StringBuilder all = new StringBuilder(word.text());
-      for (Word more : args.rest()) {
-        all.append(more.text());
-      }
-      return all.toString();
-    }
-
-    @Override
-    public List<String> accepted() {
-      return List.of("0177", "022", "IRUSR|IWUSR");
-    }
-
-    @Override
-    public List<String> refused() {
-      return List.of("999", "u=rw");
-    }
   }
 
   /** A number; outside its range the nearest end counts, with a message. */

@@ -69,11 +69,14 @@ final class SchedulingKeywords {
           .fromOutside()
           .meaning("Flag of the scheduler.");
     }
-    flag("flag-3").sameAs(SCHEDULER_FLAGS).notYet();
+    flag("flag-3").sameAs(SCHEDULER_FLAGS).noEffect().meaning("A flag that no scheduler reads.");
   }
 
   private static final Setting<Boolean> HASHED =
-      ROWS.flag("hashed").notYet().fromOutside().meaning("Flag of the scheduler.");
+      ROWS.flag("hashed")
+          .noEffect()
+          .fromOutside()
+          .meaning("A flag that IPVS sets by itself on every service.");
 
   private SchedulingKeywords() {}
 

@@ -37,7 +37,10 @@ final class LinkKeywords {
           .meaning("Hold the addresses on an ipvlan.");
 
   static {
-    ROWS.value("debug", Types.integer(0, 4)).byDefault(0).noEffect().meaning("Without effect.");
+    ROWS.value("debug", Types.integer(0, 4))
+        .byDefault(0)
+        .noEffect()
+        .meaning("Read by keepalived and never used.");
   }
 
   private static final Setting<Boolean> POLL_CARRIER =

@@ -1,0 +1,54 @@
+package dev.sluice.daemon.reload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.RuntimeDir;
+import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.config.ConfigLoader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.ZoneOffset;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code reload_file}. */
+class ReloadFilesTest {
+  @TempDir Path folder;
+
+  private ReloadFiles with(String line) {
+    var files = new ReloadFiles(RuntimeDir.of(folder.toString(), Map.of()), () -> ZoneOffset.UTC);
+    files.configure(
+        ConfigLoader.parse(
+                "x", "global_defs {\n" + line + "\n}\n", ConfigEnvironment.ofThisMachine(null))
+            .configuration());
+    return files;
+  }
+
+  @Test
+  void itIsEmptyDuringAReloadAndGoneAfterIt() throws IOException {
+    Path file = Files.writeString(folder.resolve("busy"), "mine");
+    assertThat(with("reload_file " + file).during(() -> Files.exists(file) && isEmpty(file)))
+        .isTrue();
+    assertThat(file).doesNotExist();
+  }
+
+  private static boolean isEmpty(Path file) {
+    return file.toFile().length() == 0;
+  }
+
+  @Test
+  void withoutANameItIsInTheRuntimeDirectory() {
+    Path file = folder.resolve("keepalived.reload");
+    assertThat(with("reload_file").during(() -> Files.exists(file))).isTrue();
+    assertThat(with("router_id a").during(() -> Files.exists(file))).isFalse();
+  }
+
+  @Test
+  void whatIsNoFileStaysAndStopsNoReload() throws IOException {
+    Path other = Files.createDirectory(folder.resolve("busy"));
+    assertThat(with("reload_file " + other).during(() -> "done")).isEqualTo("done");
+    assertThat(other).isDirectory();
+  }
+}

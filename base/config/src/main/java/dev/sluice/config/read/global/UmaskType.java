@@ -1,0 +1,85 @@
+package dev.sluice.config.read.global;
+
+import dev.sluice.config.table.Args;
+import dev.sluice.config.table.ValueType;
+import dev.sluice.config.text.Word;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A mode mask: a number as C writes it, or the symbols of stat.h (keepalived's {@code
+ * umask_handler}). The value is octal, with a leading 0.
+ */
+final class UmaskType implements ValueType<String> {
+  private static final int ALL = 0b111_111_111;
+
+  /** By the position of their bits. */
+  private static final List<String> BITS =
+      List.of("IXOTH", "IWOTH", "IROTH", "IXGRP", "IWGRP", "IRGRP", "IXUSR", "IWUSR", "IRUSR");
+
+  private static final List<String> TRIPLES = List.of("IRWXO", "IRWXG", "IRWXU");
+
+  @Override
+  public String syntax() {
+    return "0OCTAL|IRUSR …";
+  }
+
+  @Override
+  public @Nullable String read(Args args) {
+    Word word = args.require("a mask");
+    if (word == null) {
+      return null;
+    }
+    var all = new StringBuilder(word.text());
+    args.rest().forEach(more -> all.append(' ').append(more.text()));
+    String text = all.toString();
+    int mask =
+        text.matches("0[0-7]{0,9}|[1-9][0-9]{0,2}|0[xX]\\p{XDigit}{1,3}")
+            ? Integer.decode(text)
+            : symbols(text);
+    if (mask < 0 || mask > ALL) {
+      args.invalid(
+          word,
+          "not-a-mask",
+          "'" + text + "' is not a mode mask",
+          "octal digits after a 0, such as 027, or IWGRP|IRWXO");
+      return null;
+    }
+    String octal = "0" + Integer.toOctalString(mask);
+    if (text.matches("[1-7][0-7]+")) {
+      args.diagnostics()
+          .warning(
+              word.at(),
+              "decimal-mask",
+              "the mask " + text + " is decimal, as it has no leading 0",
+              "it means " + octal + ", as in keepalived",
+              "write 0" + text + " if it is meant to be octal");
+    }
+    return octal;
+  }
+
+  /** Negative: one is unknown. */
+  private static int symbols(String text) {
+    int mask = 0;
+    for (String symbol : text.split(" ?\\| ?", -1)) {
+      if (BITS.contains(symbol)) {
+        mask |= 1 << BITS.indexOf(symbol);
+      } else if (TRIPLES.contains(symbol)) {
+        mask |= 0b111 << (3 * TRIPLES.indexOf(symbol));
+      } else {
+        return -1;
+      }
+    }
+    return mask;
+  }
+
+  @Override
+  public List<String> accepted() {
+    return List.of("0177", "022", "0x12", "IRUSR|IWUSR", "IWGRP | IRWXO");
+  }
+
+  @Override
+  public List<String> refused() {
+    return List.of("999", "01000", "089", "u=rw", "IRUSR|", "022 027");
+  }
+}

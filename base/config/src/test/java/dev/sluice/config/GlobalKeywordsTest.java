@@ -1,0 +1,36 @@
+package dev.sluice.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** {@code umask}, and the keywords without effect. */
+class GlobalKeywordsTest {
+  private static LoadResult load(String lines) {
+    return ConfigLoader.parse("x", "global_defs {\n" + lines + "\n}\n", new FakeEnvironment());
+  }
+
+  @Test
+  void aMaskIsANumberAsInCOrSymbols() {
+    assertThat(List.of("027", "0x17", "23", "IWGRP|IRWXO", "IWGRP | IROTH |IWOTH| IXOTH"))
+        .map(mask -> load("umask " + mask).configuration().global().processes().umask())
+        .containsOnly("027");
+    assertThat(load("umask 23").diagnostics())
+        .map(Diagnostic::code)
+        .containsExactly("decimal-mask");
+    assertThat(load("router_id a").configuration().global().processes().umask()).isNull();
+  }
+
+  @Test
+  void eachKeywordWithoutEffectIsNamedOnceAndIsNoFault() {
+    LoadResult loaded = load("checker_priority 1\nchecker_priority 2\nprocess_names\nlvs_flush");
+    assertThat(loaded.diagnostics())
+        .allMatch(d -> d.severity() == Diagnostic.Severity.INFO && d.code().equals("no-effect"))
+        .map(Diagnostic::message)
+        .containsExactly(
+            "'checker_priority' is accepted, but has no effect",
+            "'process_names' is accepted, but has no effect");
+    assertThat(loaded.verdict().exitStatus()).isZero();
+  }
+}
