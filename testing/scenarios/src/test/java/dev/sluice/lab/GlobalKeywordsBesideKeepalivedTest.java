@@ -93,7 +93,7 @@ class GlobalKeywordsBesideKeepalivedTest {
     Side ours = Side.of(lab, "ours", Requirements.sluice());
     Side theirs = Side.of(lab, "theirs", Requirements.keepalived());
     ours.director.options("--plane", "ipvs");
-    theirs.director.options("--check");
+    theirs.director.options("--all");
     List<Side> both = List.of(ours, theirs);
     for (Side each : both) {
       each.director.host().exec("ipvsadm", "-A", "-t", FOREIGN);
