@@ -26,9 +26,7 @@ public final class KeywordDocs {
   public enum Status {
     /** It does. */
     IN_FORCE,
-    /** It is read, checked and kept; nothing acts on it yet. */
-    NOT_YET,
-    /** It has no effect, as in keepalived. */
+    /** It is accepted and has no effect. */
     NO_EFFECT
   }
 
@@ -107,7 +105,6 @@ public final class KeywordDocs {
         row.deprecation(),
         switch (row.built()) {
           case YES -> Status.IN_FORCE;
-          case UNSUPPORTED -> Status.NOT_YET;
           case NO_EFFECT -> Status.NO_EFFECT;
         },
         row.isBlock(),
@@ -162,7 +159,6 @@ public final class KeywordDocs {
   private static String note(Entry entry) {
     return switch (entry.status()) {
       case IN_FORCE -> "";
-      case NOT_YET -> "accepted, but not implemented yet";
       case NO_EFFECT -> "accepted, without effect";
     };
   }
@@ -191,8 +187,8 @@ public final class KeywordDocs {
         This page lists every keyword that sluice reads, block by block. It is generated from the
         parser's tables. `sluice check --explain KEYWORD` prints the entry of one keyword.
 
-        A keyword marked ○ is accepted but not implemented yet. One marked — is accepted and has no
-        effect. "Since sluice" means that keepalived does not know the keyword: in a file that both
+        A keyword marked — is accepted and has no effect; `sluice check` names those of a file.
+        "Since sluice" means that keepalived does not know the keyword: in a file that both
         programs read, begin its line with `@sluice`.
 
         Values are parsed as keepalived parses them. Anything after a single address, such as the
@@ -245,7 +241,6 @@ public final class KeywordDocs {
     }
     switch (entry.status()) {
       case IN_FORCE -> {}
-      case NOT_YET -> out.append(" ○");
       case NO_EFFECT -> out.append(" —");
     }
     out.append(" | ").append(cell(entry.syntax())).append(" | ").append(cell(entry.standard()));

@@ -161,7 +161,6 @@ final class ManualPages {
     }
     switch (entry.status()) {
       case IN_FORCE -> {}
-      case NOT_YET -> text.append(" Accepted, not implemented yet.");
       case NO_EFFECT -> text.append(" Accepted, without effect.");
     }
     return text.toString();

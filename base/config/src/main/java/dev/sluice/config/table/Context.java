@@ -117,18 +117,6 @@ public final class Context {
   }
 
   /**
-   * Says once a load that something is read and has no effect yet.
-   *
-   * @param what in the words of a message: {@code 'lb_kind NAT'}, quotes included
-   */
-  public void notYet(TextSpan at, String what) {
-    notes++;
-    if (announced.add(what)) {
-      diagnostics.info(at, "not-yet", what + " is accepted, but not implemented yet", "", "");
-    }
-  }
-
-  /**
    * Says once a load that something is read and has no effect.
    *
    * @param what in the words of a message, quotes included

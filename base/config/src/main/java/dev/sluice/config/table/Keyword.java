@@ -16,8 +16,6 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
   public enum Built {
     /** It does. */
     YES,
-    /** It is read and checked; nothing acts on it. */
-    UNSUPPORTED,
     /** keepalived itself ignores it, or it has no meaning here. */
     NO_EFFECT
   }
@@ -204,11 +202,7 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
     return self();
   }
 
-  public K notYet() {
-    built = Built.UNSUPPORTED;
-    return self();
-  }
-
+  /** Nothing acts on it; its meaning says why. */
   public K noEffect() {
     built = Built.NO_EFFECT;
     return self();

@@ -255,9 +255,6 @@ public final class Parser {
           "'" + word.text() + "'",
           "'sluice check --explain " + row.name() + "' says why");
     }
-    if (row.built() == Keyword.Built.UNSUPPORTED) {
-      context.notYet(word.at(), "'" + word.text() + "'");
-    }
   }
 
   private <B, T> void values(
