@@ -18,6 +18,7 @@ record DaemonProblems(Subsystems parts, RuntimeDir runtime, EditedFiles edited) 
     List<String> instances =
         parts.configuration.get().vrrpInstances().stream().map(VrrpInstance::name).toList();
     return Stream.of(
+            parts.choice.fallback(),
             parts.ipvs.problems(),
             parts.http.problems(),
             parts.orders.problems(),

@@ -61,14 +61,26 @@ final class RunningConfiguration {
   }
 
   /** Gives the director what the daemon before has stored. */
-  void restore(Configuration first) {
-    parts.choice.configure(first);
+  void restore() {
+    parts.choice.onFallback(this::adaptToIpvs);
     parts.director.run(parts.orders.restore());
     // The services of a plane that is adopted have clients.
     parts.ipvs.start(options.checkers() && first.global().lvs().flush() && !parts.choice.goesOn());
     if (options.checkers()) {
       parts.director.run(new Input.ChangesRestored(parts.overrides.load()));
     }
+  }
+
+  /** The kernel has refused the programs: applies again what depends on the kind of plane. */
+  private void adaptToIpvs() {
+    LoadResult file = loaded;
+    if (file != null) {
+      loaded = file.forIpvs();
+    }
+    if (options.vrrp()) {
+      parts.daemons.apply(running);
+    }
+    direct(running);
   }
 
   /** Runs without a file. */
@@ -92,7 +104,7 @@ final class RunningConfiguration {
       String name, LoadResult file, ServicePlan plan, KeyFiles files, String changes) {
     Configuration next = file.configuration();
     ScriptUser user = ScriptUsers.standard(next.global());
-    parts.choice.configure(next);
+    parts.choice.configure(file);
     written = plan;
     SourceAddress.avoid(written.owners().shared());
     parts.discovery.follow(written);
@@ -123,7 +135,7 @@ final class RunningConfiguration {
         options.checkers() && next.site() != null ? next.site().healthFile() : null);
     direct(next);
     running = next;
-    loaded = file;
+    loaded = parts.choice.judged(file); // the plane may have changed since it was read
     keys = files;
     parts.firewall.lookSoon();
   }

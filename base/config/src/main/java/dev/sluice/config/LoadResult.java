@@ -2,6 +2,7 @@ package dev.sluice.config;
 
 import dev.sluice.config.model.Configuration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -30,6 +31,14 @@ public record LoadResult(
 
   /** The code of a line that has no effect there. */
   public static final String IGNORED_BY_IPVS = "ipvs-ignored";
+
+  /** The consequence of {@code no_accept} there. */
+  public static final String DROPPED_BEFORE_IPVS =
+      "the firewall drops its clients' packets before the kernel's IPVS gets them";
+
+  /** The consequence of {@code match} there. */
+  public static final String UNMARKED_FOR_IPVS =
+      "the service gets only the packets that the firewall marks";
 
   /** The code of a track script or check that stays configured, and fails each time. */
   public static final String DEFECTIVE_SCRIPT = "script-defective";
@@ -95,6 +104,16 @@ public record LoadResult(
         .filter(d -> d.severity().compareTo(Diagnostic.Severity.ERROR) >= 0)
         .filter(d -> !NOTHING_LOST.contains(d.code()) && !SCRIPT_NOT_RUN.contains(d.code()))
         .toList();
+  }
+
+  /** The first reason why the kernel's IPVS would leave a service's clients unserved. */
+  public Optional<Diagnostic> beyondIpvs() {
+    return Stream.concat(diagnostics.stream(), onIpvs.stream())
+        .filter(d ->
+            d.code().equals(UNSERVED_BY_IPVS)
+                || d.consequence().equals(DROPPED_BEFORE_IPVS)
+                || d.consequence().equals(UNMARKED_FOR_IPVS))
+        .findFirst();
   }
 
   /** Complaints about scripts that the file has and nobody runs. */

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.scenarios.ConfigBlocks;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -28,6 +30,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 class PlaneChoiceTest {
   private static final String VIP = "10.98.1.100";
   private static final String SERVICE = ConfigBlocks.service(VIP, "DR", "", "10.98.1.11");
+  private static final String REFUSED = "this kernel refuses the eBPF programs";
 
   @Test
   void withoutTheRightToBpfTheKernelForwards(Lab lab) {
@@ -66,30 +69,61 @@ class PlaneChoiceTest {
 
   /** This kernel has BPF, and no compiler for it: it refuses the plane's programs. */
   @Test
-  void aFailedLoadIsNoReasonForIpvs(Lab lab) {
+  void aRefusedFirstPlaneGivesIpvsIfThatServesTheFile(Lab lab) {
+    Segment lan = lab.segment("lan");
+    Host client = lan.join(lab.host("client"), "10.98.1.9/24");
+    var _ = NamedServer.start(lan.join(lab.host("web"), "10.98.1.11/24").hideVip(VIP));
+    Host host = lan.join(lab.host("director"), "10.98.1.1/24");
+    String file =
+        "global_defs {\n lvs_sync_daemon eth0 inst web\n}\n"
+            + ConfigBlocks.instance(100, "0.3", VIP, "vip_lease 0")
+            + SERVICE.replace("protocol TCP", "protocol TCP\n  max_new_connections 5");
+    String denying = file.replace("protocol TCP", "protocol TCP\n  deny 10.98.9.0/24");
+    Director director = Director.sluice(host, Requirements.launcher(), denying).start();
+    var problems = new LiveProblems(director);
+    var _ = problems.awaitRaised(ProblemCode.PLANE_FAILED, "has allow or deny");
+    assertThat(host.exec("ipvsadm", "-Sn")).isEmpty();
+    assertThat(director.verb("doctor").out()).containsPattern("fail +bpf +" + REFUSED);
+
+    director.configure(file);
+    director.reload();
+    director.awaitMaster("web", VIP);
+    var _ = problems.awaitRaised(ProblemCode.PLANE_FALLBACK, "IPVS forwards, as " + REFUSED);
+    var _ = problems.awaitRaised(ProblemCode.CONFIG_IGNORED, "has max_new_connections");
+    awaitRole(lab, director, "master");
+    assertThat(NamedServer.answers(client, VIP, 2)).isEqualTo(Map.of("web", 2));
+
+    // The next daemon knows it at once, and does not wait for the connections of another plane.
+    String table = host.exec("ipvsadm", "-Sn");
+    assertThat(table).has(phrases("-A -t " + VIP));
+    director.process().kill();
+    director.start();
+    director.awaitMaster("web", VIP);
+    Problem fallback = problems.awaitRaised(ProblemCode.PLANE_FALLBACK, REFUSED);
+    assertThat(host.exec("ipvsadm", "-Sn")).isEqualTo(table);
+
+    director.configure(file.replace("global_defs {", "global_defs {\n lvs_plane ipvs"));
+    director.reload();
+    problems.awaitEnded(fallback);
+  }
+
+  /** As after a reboot into another kernel. */
+  @Test
+  void aDirectorThatHadEbpfChangesItsPlaneOnlyOnRequest(Lab lab) throws IOException {
     Host host = lab.segment("lan").join(lab.host("director"), "10.98.1.1/24");
     String file = ConfigBlocks.instance(100, "0.3", VIP) + SERVICE;
-    Director director = Director.sluice(host, Requirements.launcher(), file).start();
-    lab.await(
-        "the load to fail",
-        () -> director.ask("status").get("plane").get("failed").text().equals("true"));
-    assertThat(director.ask("status").get("plane").get("kind").text()).isEqualTo("none");
+    Director director = Director.sluice(host, Requirements.launcher(), file);
+    Path state = Files.createDirectories(director.runtimeDirectory().resolve("state"));
+    Files.writeString(state.resolve("plane"), "xdp\n");
+    director.start();
+    var problems = new LiveProblems(director);
+    var _ = problems.awaitRaised(ProblemCode.PLANE_FAILED, "has forwarded by eBPF before");
     assertThat(host.exec("ipvsadm", "-Sn")).isEmpty();
 
     director.configure("global_defs {\n lvs_plane ipvs\n}\n" + file);
     director.reload();
     director.awaitMaster("web", VIP);
-    String table = host.exec("ipvsadm", "-Sn");
-    assertThat(table).has(phrases("-A -t " + VIP));
-
-    // Nor does it take away what a killed daemon has left.
-    director.process().kill();
-    director.configure(file);
-    director.start();
-    lab.await(
-        "the load to fail again",
-        () -> director.ask("status").get("plane").get("failed").text().equals("true"));
-    assertThat(host.exec("ipvsadm", "-Sn")).isEqualTo(table);
+    assertThat(host.exec("ipvsadm", "-Sn")).has(phrases("-A -t " + VIP));
   }
 
   /** A filter that takes every packet stands in for the programs, which this kernel refuses. */

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Judges a machine that is to be a director. Pure: facts in, findings out, in a fixed order.
@@ -36,7 +37,7 @@ public final class Doctor {
     doctor.findings.add(Finding.ok("kernel", "Linux " + facts.kernelRelease()));
     Optional.ofNullable(plane.finding()).ifPresent(doctor.findings::add);
     if (!ipvs) {
-      doctor.bpf();
+      doctor.bpf(plane.programs());
     }
     doctor.capabilities(ipvs);
     doctor.surroundings();
@@ -68,7 +69,7 @@ public final class Doctor {
   }
 
   /** Missing BPF fails a machine that is to forward, and only warns one that does VRRP alone. */
-  private void bpf() {
+  private void bpf(@Nullable Finding programs) {
     Bpf bpf = facts.bpf();
     Level bad = forwards() ? Level.FAIL : Level.WARN;
     String instead = "; without it use --plane none";
@@ -81,17 +82,7 @@ public final class Doctor {
               "use a kernel built with CONFIG_BPF_SYSCALL"));
       return;
     }
-    findings.add(
-        bpf.atomics()
-            ? Finding.ok("bpf", "the kernel loads BPF programs")
-            : new Finding(
-                bad,
-                "bpf",
-                "programs have no atomic operations with a result: nothing can be forwarded here,"
-                    + " while VRRP, checks and scripts work",
-                "run '"
-                    + Permanent.module("ip_vs")
-                    + "', or use Linux 5.12 or later (arm64: 6.0) or --plane none"));
+    Optional.ofNullable(programs).ifPresent(findings::add);
     if (bpf.compiler()) {
       findings.add(Finding.ok("bpf jit", "on"));
     } else {

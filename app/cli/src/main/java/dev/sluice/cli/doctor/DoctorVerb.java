@@ -78,7 +78,8 @@ public final class DoctorVerb implements Verb {
       Configuration configuration = facts.configuration();
       List<ForwardedService> byHand =
           running == null ? List.of() : ForwardedService.byHand(running);
-      findings.addAll(Doctor.examine(facts, byHand, PlaneCheck.of(daemon, configuration)));
+      PlaneCheck plane = PlaneCheck.of(daemon, facts.subject(), context.runtime());
+      findings.addAll(Doctor.examine(facts, byHand, plane));
       findings.addAll(
           BfdPortCheck.examine(
               configuration, daemon == null ? 0 : daemon.pid(), OtherDaemons::holder));

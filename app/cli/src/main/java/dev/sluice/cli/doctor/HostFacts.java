@@ -61,7 +61,6 @@ public record HostFacts(
    * The kernel's support for BPF.
    *
    * @param syscall built with bpf(2)
-   * @param atomics programs have the atomic operations that the plane needs
    * @param typeInformation BTF of the kernel itself
    * @param fileSystem bpffs is known
    * @param mounted where a bpffs is mounted; null: nowhere
@@ -71,7 +70,6 @@ public record HostFacts(
    */
   public record Bpf(
       boolean syscall,
-      boolean atomics,
       boolean typeInformation,
       boolean fileSystem,
       @Nullable String mounted,

@@ -17,7 +17,6 @@ import dev.sluice.linux.Ipv6DefaultRoutes;
 import dev.sluice.linux.KernelVersion;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.Sysctl;
-import dev.sluice.linux.bpf.BpfFeatures;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.LinkStack;
 import dev.sluice.linux.process.Processes;
@@ -106,7 +105,6 @@ public final class HostProbe {
     return new Bpf(
         // The kernel has this setting exactly when it has the call.
         Sysctl.read("kernel.unprivileged_bpf_disabled").isPresent(),
-        BpfFeatures.atomics(),
         Files.exists(Path.of("/sys/kernel/btf/vmlinux")),
         lines(Path.of("/proc/filesystems")).stream().anyMatch(l -> l.endsWith("\tbpf")),
         mounted,

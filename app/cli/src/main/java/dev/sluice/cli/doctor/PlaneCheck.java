@@ -1,10 +1,12 @@
 package dev.sluice.cli.doctor;
 
+import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.status.PlaneType;
 import dev.sluice.api.status.StatusReport;
-import dev.sluice.config.model.Configuration;
+import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.forwarding.PlaneWish;
 import dev.sluice.daemon.plane.PlaneDecision;
+import dev.sluice.daemon.plane.PlaneForecast;
 import dev.sluice.linux.Capabilities;
 import dev.sluice.linux.Capability;
 import java.util.List;
@@ -15,21 +17,27 @@ import org.jspecify.annotations.Nullable;
  *
  * @param ipvs whether it is the kernel's IPVS
  * @param finding which one it is and why; null: nothing is to forward
+ * @param programs whether the kernel loads the eBPF programs; null: that was not tried
  * @param interfaces those of the running plane
  */
 public record PlaneCheck(
-    boolean ipvs, @Nullable Finding finding, List<StatusReport.Interface> interfaces) {
+    boolean ipvs,
+    @Nullable Finding finding,
+    @Nullable Finding programs,
+    List<StatusReport.Interface> interfaces) {
   /** XDP, of which nothing is said. */
-  static final PlaneCheck XDP = new PlaneCheck(false, null, List.of());
+  static final PlaneCheck XDP = new PlaneCheck(false, null, null, List.of());
+
+  private static final Finding LOADED = Finding.ok("bpf", "the kernel loads the eBPF programs");
 
   /**
    * The plane that forwards; else the one that a daemon with our rights would choose.
    *
    * @param daemon null: none runs
-   * @param configuration null: none is known
+   * @param subject null: none is known
    */
   public static PlaneCheck of(
-      @Nullable StatusReport daemon, @Nullable Configuration configuration) {
+      @Nullable StatusReport daemon, HostFacts.@Nullable Subject subject, RuntimeDir runtime) {
     if (daemon != null && daemon.plane().kind() != PlaneType.NONE) {
       StatusReport.Plane plane = daemon.plane();
       String reason = plane.reason() == null ? "" : ", as " + plane.reason();
@@ -40,22 +48,52 @@ public record PlaneCheck(
               (plane.kind() == PlaneType.XDP ? "eBPF" : plane.kind().word())
                   + " forwards"
                   + reason),
+          plane.kind() == PlaneType.XDP ? LOADED : null,
           plane.interfaces());
     }
-    PlaneWish wish =
-        configuration == null ? PlaneWish.AUTO : configuration.global().lvs().lvsPlane();
+    LoadResult file = subject == null ? null : subject.loaded();
+    PlaneWish wish = file == null ? PlaneWish.AUTO : file.configuration().global().lvs().lvsPlane();
     // An ordinary user may use neither plane, which says nothing of the machine.
-    if ((configuration != null && !configuration.hasServices())
+    if ((file != null && !file.configuration().hasServices())
         || (wish == PlaneWish.AUTO && Capabilities.lacks(Capability.NET_ADMIN))) {
       return XDP;
     }
-    PlaneDecision next = PlaneDecision.here(wish);
-    String lack = next.ipvs() ? PlaneDecision.ipvsLack().orElse(null) : null;
+    PlaneForecast next = PlaneForecast.of(runtime, file);
+    return of(next, next.decision().ipvs() ? PlaneDecision.ipvsLack().orElse(null) : null);
+  }
+
+  /**
+   * The plane of the next start.
+   *
+   * @param ipvsLack why IPVS is chosen and cannot be used; null: it is not, or it can
+   */
+  static PlaneCheck of(PlaneForecast forecast, @Nullable String ipvsLack) {
+    PlaneDecision next = forecast.decision();
+    String chosen = next.kind().word() + " is chosen, as " + next.reason();
+    String failure = forecast.failure();
+    if (next.ipvs()) {
+      Finding usable =
+          failure == null
+              ? Finding.ok("plane", chosen)
+              : Finding.warn(
+                  "plane",
+                  chosen + "; 'sluice check --plane ipvs' shows what is lost",
+                  "use a kernel and permissions that allow eBPF, or set 'lvs_plane ipvs'");
+      return new PlaneCheck(
+          true,
+          ipvsLack == null ? usable : Finding.fail("plane", ipvsLack, "lvs_plane auto"),
+          null,
+          List.of());
+    }
     return new PlaneCheck(
-        next.ipvs(),
-        lack == null
-            ? Finding.ok("plane", next.kind().word() + " is chosen, as " + next.reason())
-            : Finding.fail("plane", lack, "lvs_plane auto"),
+        false,
+        Finding.ok("plane", chosen),
+        failure == null
+            ? LOADED
+            : Finding.fail(
+                "bpf",
+                failure + ": nothing can be forwarded here, while VRRP, checks and scripts work",
+                "run as root on Linux 6.1 or later, or set 'lvs_plane ipvs'"),
         List.of());
   }
 }

@@ -12,6 +12,9 @@ import dev.sluice.cli.doctor.HostFacts.Bpf;
 import dev.sluice.cli.doctor.HostFacts.Device;
 import dev.sluice.cli.doctor.HostFacts.IpvsService;
 import dev.sluice.cli.doctor.HostFacts.Router;
+import dev.sluice.daemon.plane.PlaneDecision;
+import dev.sluice.daemon.plane.PlaneDecision.Kind;
+import dev.sluice.daemon.plane.PlaneForecast;
 import dev.sluice.diagnose.machine.LiveKernel;
 import dev.sluice.linux.netlink.Link;
 import java.net.InetAddress;
@@ -75,7 +78,7 @@ class DoctorTest {
     machine.firewall =
         List.of("*nat", "-A POSTROUTING -s 10.0.0.0/8 -j SNAT --to-source 192.0.2.10");
     assertThat(machine.complaints()).noneMatch(c -> c.contains("firewall"));
-    machine.bpf = new Bpf(true, true, true, true, "/sys/fs/bpf", true, false, true);
+    machine.bpf = new Bpf(true, true, true, "/sys/fs/bpf", true, false, true);
     assertThat(machine.complaints())
         .anyMatch(c -> c.contains("192.0.2.10 becomes the sender") && c.contains("Linux 5.18"));
   }
@@ -103,7 +106,7 @@ class DoctorTest {
     var machine = new HealthyHost();
     machine.release = "4.19.0";
     machine.capabilities = Set.of();
-    machine.bpf = new Bpf(false, false, false, false, null, false, false, false);
+    machine.bpf = new Bpf(false, false, false, null, false, false, false);
     machine.libbpf = null;
     machine.clock = null;
     machine.group = false;
@@ -163,7 +166,7 @@ class DoctorTest {
   @Test
   void bpfIsOnlyNeededToForward() {
     var machine = new HealthyHost();
-    machine.bpf = new Bpf(false, false, false, false, null, false, false, false);
+    machine.bpf = new Bpf(false, false, false, null, false, false, false);
     assertThat(Doctor.failed(machine.examined())).isTrue();
     machine.file(instance(51, "192.0.2.10"));
     assertThat(machine.examined())
@@ -180,14 +183,20 @@ class DoctorTest {
     var machine = new HealthyHost();
     machine.release = "5.14.0-570.el9.x86_64";
     assertThat(Doctor.failed(machine.examined())).isFalse();
-    machine.bpf = new Bpf(true, false, true, true, "/sys/fs/bpf", false, false, true);
+    String refused = "this kernel refuses the eBPF programs";
+    machine.plane = forecast(Kind.XDP, "this director has forwarded by eBPF before", refused);
     assertThat(machine.complaints())
-        .anyMatch(c ->
-            c.startsWith("FAIL bpf: programs have no atomic operations")
-                && c.contains("VRRP, checks and scripts work")
-                && c.contains("Linux 5.12"));
-    assertThat(machine.file(instance(51, "192.0.2.10")).complaints())
-        .anyMatch(c -> c.startsWith("WARN bpf: programs have no atomic operations"));
+        .anyMatch(c -> c.startsWith("FAIL bpf: " + refused) && c.contains("lvs_plane ipvs"));
+    machine.plane = forecast(Kind.IPVS, refused, refused);
+    assertThat(Doctor.failed(machine.examined())).isFalse();
+    assertThat(machine.complaints())
+        .anyMatch(c -> c.startsWith("WARN plane: ipvs is chosen, as " + refused));
+    machine.plane = forecast(Kind.IPVS, "lvs_plane requests it", null);
+    assertThat(machine.complaints()).isEmpty();
+  }
+
+  private static PlaneCheck forecast(Kind kind, String reason, @Nullable String failure) {
+    return PlaneCheck.of(new PlaneForecast(new PlaneDecision(kind, reason), failure), null);
   }
 
   @ParameterizedTest
@@ -202,7 +211,7 @@ class DoctorTest {
       })
   void hookOfADevice(@Nullable String driver, boolean tcx, String fact) {
     var machine = new HealthyHost();
-    machine.bpf = new Bpf(true, true, true, true, null, tcx, true, true);
+    machine.bpf = new Bpf(true, true, true, null, tcx, true, true);
     machine.devices = List.of(new Device("eth0", driver, true, 1500, null, false));
     assertThat(machine.examined())
         .anyMatch(f -> f.subject().equals("eth0") && f.fact().equals(fact));

@@ -47,7 +47,7 @@ final class HealthyHost implements Kernel {
 
   String release = "6.18.0";
   Set<String> capabilities = ROOT;
-  Bpf bpf = new Bpf(true, true, true, true, "/sys/fs/bpf", true, true, true);
+  Bpf bpf = new Bpf(true, true, true, "/sys/fs/bpf", true, true, true);
   @Nullable String libbpf = "/usr/lib/libbpf.so.1";
   List<Device> devices = List.of(new Device("lo", null, true, 1500, Set.of(), false));
   Map<String, String> sysctls = new HashMap<>(Map.of("net.ipv4.ip_forward", "0"));

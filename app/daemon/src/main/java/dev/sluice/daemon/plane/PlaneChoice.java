@@ -11,15 +11,17 @@ import dev.sluice.config.model.forwarding.PlaneWish;
 import dev.sluice.daemon.plane.PlaneDecision.Kind;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.director.readiness.Waits;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.state.StateFile;
 import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneFactory;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.plane.ipvs.IpvsPlaneFactory;
 import dev.sluice.plane.xdp.growth.XdpPlaneFactory;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -39,8 +41,10 @@ public final class PlaneChoice implements PlaneFactory {
   /** That of the daemon before; null: unknown. */
   private final @Nullable Kind before;
 
-  private final Map<PlaneWish, PlaneDecision> decided = new EnumMap<>(PlaneWish.class);
+  private final Map<PlaneWish, PlaneDecision> decided = new ConcurrentHashMap<>();
   private volatile Configuration configuration = EmptyConfiguration.get();
+  private volatile @Nullable String beyondIpvs;
+  private volatile Runnable onFallback = () -> {};
 
   /** That of the plane that forwards; null: none does yet. */
   private volatile @Nullable PlaneDecision settled;
@@ -69,13 +73,22 @@ public final class PlaneChoice implements PlaneFactory {
     return by.connectionSync() != null && by.hasServices() && isIpvs(by);
   }
 
-  /** Takes the configuration that runs. */
-  public void configure(Configuration next) {
-    configuration = next;
+  /** Takes the file that runs. */
+  public void configure(LoadResult next) {
+    beyondIpvs = PlaneForecast.beyondIpvs(next);
+    configuration = next.configuration();
+  }
+
+  /** Sets what the plane's owner does when {@link #isIpvs} has changed by a refused load. */
+  public void onFallback(Runnable adapt) {
+    onFallback = adapt;
   }
 
   /** A file with the complaints that hold for the plane by which it would run. */
   public LoadResult judged(LoadResult loaded) {
+    if (option != RunOptions.PlaneKind.NONE && loaded.configuration().hasServices()) {
+      var _ = fresh(loaded.configuration()); // may take seconds, which the core thread has not
+    }
     return !loaded.onIpvs().isEmpty() && isIpvs(loaded.configuration()) ? loaded.forIpvs() : loaded;
   }
 
@@ -84,22 +97,38 @@ public final class PlaneChoice implements PlaneFactory {
     return running != null ? running : fresh(by);
   }
 
-  /** What a start would choose. */
-  private synchronized PlaneDecision fresh(Configuration by) {
-    PlaneWish wish =
-        switch (option) {
-          case null -> by.global().lvs().lvsPlane();
-          case XDP -> PlaneWish.XDP;
-          case IPVS -> PlaneWish.IPVS;
-          case AUTO, NONE -> PlaneWish.AUTO;
-        };
-    return decided.computeIfAbsent(
-        wish,
-        _ ->
-            PlaneDecision.of(
-                wish,
-                option == null ? "lvs_plane" : "--plane",
-                PlaneDecision.Machine.here(xdp::hasRemains)));
+  /** What a start would choose. Without a lock: nobody waits for another thread's trial. */
+  private PlaneDecision fresh(Configuration by) {
+    PlaneWish wish = wish(by);
+    PlaneDecision known = decided.get(wish);
+    if (known != null) {
+      return known;
+    }
+    var made = PlaneDecision.of(wish, option == null ? "lvs_plane" : "--plane", machine(by));
+    return decided.computeIfAbsent(wish, _ -> made);
+  }
+
+  private PlaneWish wish(Configuration by) {
+    return switch (option) {
+      case null -> by.global().lvs().lvsPlane();
+      case XDP -> PlaneWish.XDP;
+      case IPVS -> PlaneWish.IPVS;
+      case AUTO, NONE -> PlaneWish.AUTO;
+    };
+  }
+
+  private PlaneDecision.Machine machine(Configuration by) {
+    PlaneDecision running = settled;
+    return PlaneDecision.Machine.here(
+        running == null ? before : running.kind(), xdp::hasRemains, () -> refuses(by));
+  }
+
+  private boolean refuses(Configuration by) {
+    try {
+      return option != RunOptions.PlaneKind.NONE && !xdp.tryPrograms(PlaneForecast.spec(by));
+    } catch (PlaneException _) {
+      return false; // the real load will say what is wrong
+    }
   }
 
   /** Why it is this kind of plane; null: none forwards. */
@@ -123,7 +152,27 @@ public final class PlaneChoice implements PlaneFactory {
   public Plane open(PlaneSpec spec, Executor owner) {
     Configuration by = configuration;
     PlaneDecision decision = decision(by);
-    Plane plane = (decision.ipvs() ? ipvs : xdp).open(spec, owner);
+    try {
+      return settle(by, decision, (decision.ipvs() ? ipvs : xdp).open(spec, owner));
+    } catch (PlaneException e) {
+      // The file may have been reloaded meanwhile.
+      Configuration now = configuration;
+      if (decision.ipvs() || wish(now) != PlaneWish.AUTO || !XdpPlaneFactory.isRefusal(e)) {
+        throw e;
+      }
+      PlaneDecision instead = PlaneDecision.afterRefusal(beyondIpvs, machine(now));
+      if (!instead.ipvs()) {
+        String fact = PlaneDecision.REFUSED + ", and IPVS is not used instead, as ";
+        var why = new Diagnosis(fact + instead.reason(), e.diagnosis().remedy());
+        throw new PlaneException(why.prefixed("nothing is forwarded: "), e);
+      }
+      Plane plane = settle(now, instead, ipvs.open(spec, owner));
+      owner.execute(onFallback);
+      return plane;
+    }
+  }
+
+  private Plane settle(Configuration by, PlaneDecision decision, Plane plane) {
     try {
       if (decision.ipvs()) {
         xdp.removeLeftBehind();
@@ -134,7 +183,12 @@ public final class PlaneChoice implements PlaneFactory {
       plane.remove();
       throw e;
     }
-    settled = decision;
+    if (settled == null) {
+      // What 'auto' comes to depends on the kind that has forwarded last.
+      decided.put(wish(by), decision);
+      settled = decision;
+      decided.keySet().removeIf(other -> other != wish(by));
+    }
     Kind kind = decision.kind();
     if (decision.ipvs()) {
       LOG.log(System.Logger.Level.INFO, "the kernel's IPVS forwards, as " + decision.reason());
@@ -173,6 +227,22 @@ public final class PlaneChoice implements PlaneFactory {
             Subject.of(Subject.Kind.SETTING, "lvs_plane"),
             "lvs_plane: %s forwards until the next start of the daemon, then %s: %s"
                 .formatted(running.kind().word(), fresh(by).kind().word(), cost(by))));
+  }
+
+  /** That {@code auto} has come to IPVS, and what is lost by it. */
+  public List<Problem> fallback() {
+    PlaneDecision running = settled;
+    Configuration by = configuration;
+    if (running == null || !running.ipvs() || wish(by) != PlaneWish.AUTO || !fresh(by).ipvs()) {
+      return List.of();
+    }
+    return List.of(
+        ProblemCode.PLANE_FALLBACK.of(
+            Subject.of(Subject.Kind.SETTING, "lvs_plane"),
+            "IPVS forwards, as "
+                + fresh(by).reason()
+                + ": there is no full NAT, maglev, allow or deny, syn_proxy, redispatch, connection"
+                + " limit or log, connection_sync, trace or block, and clients pass the firewall"));
   }
 
   private static String cost(Configuration of) {

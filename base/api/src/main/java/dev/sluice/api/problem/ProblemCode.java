@@ -295,6 +295,10 @@ public enum ProblemCode {
       WARNING,
       "This director has missed an `apply --all`, so it does not take clients from a director that has the change.",
       "run 'sluice apply --from NAME' here, with the name of a director that has the change"),
+  PLANE_FALLBACK(
+      WARNING,
+      "eBPF cannot be used on this machine, so the kernel's IPVS forwards, which has fewer features.",
+      "use a kernel and permissions that allow eBPF and restart the daemon, or accept IPVS with 'lvs_plane ipvs' and 'sluice reload'"),
   CONFIG_IGNORED(
       WARNING,
       "A line of the active configuration has an error, and is ignored.",

@@ -23,8 +23,8 @@ public final class IpvsPlaneFactory implements PlaneFactory {
   }
 
   /**
-   * Why this process cannot use IPVS, with the remedy; empty: it can. The question makes the kernel
-   * load {@code ip_vs}.
+   * Why this process cannot use IPVS, with the remedy; empty: it can. The question loads {@code
+   * ip_vs}.
    */
   public static Optional<String> lacking() {
     try (KernelIpvs kernel = KernelIpvs.open()) {

@@ -7,6 +7,7 @@ import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.GenericNetlink;
 import dev.sluice.linux.netlink.GenericNetlink.Request;
 import dev.sluice.linux.netlink.NetlinkReader;
+import dev.sluice.linux.process.KernelModules;
 import dev.sluice.lvs.ForwardingPlane.Labels;
 import dev.sluice.lvs.ServiceTable;
 import java.io.IOException;
@@ -54,12 +55,20 @@ public final class KernelIpvs implements AutoCloseable {
   }
 
   /**
-   * Opens one; the kernel loads {@code ip_vs} for it.
+   * Opens one, and loads {@code ip_vs} for it: old kernels do not do that on demand.
    *
    * @throws SyscallException ENOENT: this kernel has no IPVS
    */
   public static KernelIpvs open() {
-    return new KernelIpvs(GenericNetlink.open("IPVS"));
+    try {
+      return new KernelIpvs(GenericNetlink.open("IPVS"));
+    } catch (SyscallException e) {
+      if (!e.is(Errno.ENOENT)) {
+        throw e;
+      }
+      KernelModules.load("ip_vs");
+      return new KernelIpvs(GenericNetlink.open("IPVS"));
+    }
   }
 
   /** Version and size. */

@@ -3,7 +3,6 @@ package dev.sluice.plane.xdp;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.SyscallException;
-import dev.sluice.linux.UnsupportedKernelException;
 import dev.sluice.linux.bpf.BpfException;
 import dev.sluice.linux.bpf.BpfFeatures;
 import dev.sluice.linux.bpf.BpfProgram;
@@ -228,6 +227,19 @@ public final class XdpPlane implements Plane {
     return BpfFeatures.lacking();
   }
 
+  /**
+   * Loads the programs that {@link #open} would, and drops them; nothing is pinned or attached.
+   *
+   * @throws BpfException when they cannot be loaded
+   */
+  public static void tryPrograms(Options options, PlaneSpec spec) {
+    PinDirectory none = PinDirectory.none();
+    Set<Part> parts = EnumSet.of(Part.TC);
+    parts.addAll(parts(HookPolicy.of(options, spec.nativeXdp(), none)));
+    Set<Part> all = spec.ipv6() ? Part.withIpv6(parts) : parts;
+    PlaneMaps.open(options, false, null, none.path(), all, PlaneMaps::load).close();
+  }
+
   /** Whether a plane forwards here whose daemon was killed, of this version or another. */
   public static boolean isLeftBehind(Options options) {
     return PinDirectory.isLeftBehind(options.instance());
@@ -248,8 +260,6 @@ public final class XdpPlane implements Plane {
     boolean ranBefore = false;
     PlaneMaps maps = null;
     try {
-      BpfFeatures
-          .requireAtomics(); // before its tables take memory: the daemon tries again and again
       if (setting.pinned) {
         pins = PinDirectory.open(options.instance());
         ranBefore = pins.isUsed();
@@ -271,9 +281,6 @@ public final class XdpPlane implements Plane {
       }
       if (e instanceof BpfException || e instanceof SyscallException || e instanceof Error) {
         throw StartRefusal.of(e, bytes(options));
-      }
-      if (e instanceof UnsupportedKernelException) {
-        throw new PlaneException(String.valueOf(e.getMessage()), e);
       }
       throw e;
     }

@@ -75,7 +75,7 @@ public final class IpvsLint {
       ignored(
           b.at,
           "virtual_server " + b.label() + " is on an address of " + instance + ", with no_accept",
-          "the firewall drops its clients' packets before the kernel's IPVS gets them",
+          LoadResult.DROPPED_BEFORE_IPVS,
           "remove no_accept" + OR_XDP);
     }
   }
@@ -165,7 +165,11 @@ public final class IpvsLint {
       ignored(b, "passive_check", "a check in each real_server");
     }
     if (b.has(MATCH)) {
-      ignored(b, "match", "a rule of nftables or iptables that sets the mark");
+      ignored(
+          b.at,
+          "virtual_server " + b.label() + " has match, which the kernel's IPVS does not support",
+          LoadResult.UNMARKED_FOR_IPVS,
+          "a rule of nftables or iptables that sets the mark" + OR_XDP);
     }
   }
 

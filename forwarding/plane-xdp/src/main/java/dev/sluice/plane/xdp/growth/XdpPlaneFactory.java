@@ -1,12 +1,15 @@
 package dev.sluice.plane.xdp.growth;
 
 import dev.sluice.linux.AvailableMemory;
+import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.bpf.BpfException;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneFactory;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.plane.xdp.Remains;
 import dev.sluice.plane.xdp.XdpPlane;
+import dev.sluice.plane.xdp.maps.StartRefusal;
 import dev.sluice.plane.xdp.options.Options;
 import dev.sluice.plane.xdp.options.PlaneSize;
 import dev.sluice.plane.xdp.options.XdpMode;
@@ -45,6 +48,31 @@ public final class XdpPlaneFactory implements PlaneFactory {
   /** Why this process can never have such a plane, in a few words; empty: it may. */
   public static Optional<String> lacking() {
     return XdpPlane.lacking();
+  }
+
+  /** Whether {@link #open} has failed because this kernel does not take the programs. */
+  public static boolean isRefusal(PlaneException failure) {
+    return StartRefusal.isOfPrograms(failure.getCause());
+  }
+
+  /**
+   * Loads the programs of a first plane, with the smallest tables, and drops them. That may take
+   * seconds.
+   *
+   * @return false: this kernel refuses them
+   * @throws PlaneException when the attempt shows nothing, for lack of memory, rights or libbpf
+   */
+  public boolean tryPrograms(PlaneSpec spec) {
+    Sizing sizing = Sizing.of(PlaneSpec.NONE);
+    try {
+      XdpPlane.tryPrograms(sizing.over(plain, sizing.least()).withIpv6(spec.ipv6()), spec);
+      return true;
+    } catch (BpfException | SyscallException | UnsatisfiedLinkError e) {
+      if (StartRefusal.isOfPrograms(e)) {
+        return false;
+      }
+      throw new PlaneException(String.valueOf(e.getMessage()).lines().findFirst().orElse(""), e);
+    }
   }
 
   /** Whether a killed daemon has left anything, even if it could not be taken over. */

@@ -3,8 +3,10 @@ package dev.sluice.plane.xdp.maps;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.bpf.BpfException;
 import dev.sluice.lvs.Permanent;
 import dev.sluice.lvs.PlaneException;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Why the kernel does not take a plane: the limits of a process or machine, with the remedy. */
@@ -12,6 +14,10 @@ public final class StartRefusal {
   private static final System.Logger LOG = System.getLogger(StartRefusal.class.getName());
   private static final int ENFILE = 23;
   private static final int EMFILE = 24;
+
+  /** Shortages, missing rights and signals, which say nothing about the programs. */
+  private static final Set<Integer> PASSING =
+      Set.of(ENFILE, EMFILE, Errno.ENOMEM, Errno.EPERM, Errno.EAGAIN, Errno.EINTR);
 
   private StartRefusal() {}
 
@@ -50,12 +56,24 @@ public final class StartRefusal {
                   "its tables take " + (bytes >> 20) + " MB, and there is not so much memory",
                   "free some, or allow the service" + " more (MemoryMax), then: sluice reload");
           default ->
-              Diagnosis.of(
+              new Diagnosis(
                   fault instanceof SyscallException s
                       ? "the kernel refuses its tables and programs (" + Errno.text(s.errno()) + ")"
-                      : message.lines().findFirst().orElse(message));
+                      : message.lines().findFirst().orElse(message),
+                  isOfPrograms(fault)
+                      ? "use another kernel (Linux 6.1 or later), or set 'lvs_plane ipvs' and reload"
+                      : "");
         };
     return new PlaneException(why.prefixed("nothing is forwarded: "), fault);
+  }
+
+  /** Whether the kernel does not take the programs as they are, so that no later attempt helps. */
+  public static boolean isOfPrograms(@Nullable Throwable fault) {
+    // Only a load has libbpf's log.
+    return fault instanceof BpfException load
+        && !load.log().isEmpty()
+        && load.getCause() instanceof SyscallException call
+        && !PASSING.contains(call.errno());
   }
 
   private static @Nullable SyscallException refusal(Throwable fault) {
