@@ -4,6 +4,7 @@ import dev.sluice.api.ExitCode;
 import dev.sluice.api.request.DaemonApi;
 import dev.sluice.check.CheckEngine;
 import dev.sluice.config.LoadResult;
+import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.process.HeapReclaimer;
@@ -169,7 +170,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   private void first(@Nullable LoadResult loaded) throws StartException {
     Path file = options.configFile();
     if (file == null || loaded == null) {
-      begin(configuration::applyNothing);
+      begin(configuration.get(), configuration::applyNothing);
       awaitFirstPlane();
       if (options.demandsPlane()) {
         needPlane();
@@ -194,7 +195,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     KeyFiles files = KeyFiles.of(loaded.configuration());
     parts.revisions.start(loaded);
     parts.choice.configure(loaded);
-    begin(() -> configuration.apply(file.toString(), loaded, files, ""));
+    begin(loaded.configuration(), () -> configuration.apply(file.toString(), loaded, files, ""));
     if (!options.vrrp() || loaded.configuration().vrrpInstances().isEmpty()) {
       needPlane();
     } else {
@@ -203,12 +204,12 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     reloader.started(file);
   }
 
-  private void begin(Runnable apply) throws StartException {
+  private void begin(Configuration first, Runnable apply) throws StartException {
     try {
       core.run(
           CHANGE_MILLIS,
           () -> {
-            configuration.restore();
+            configuration.restore(first);
             apply.run();
           });
     } catch (SyscallException e) {

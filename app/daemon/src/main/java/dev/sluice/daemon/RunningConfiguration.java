@@ -61,7 +61,7 @@ final class RunningConfiguration {
   }
 
   /** Gives the director what the daemon before has stored. */
-  void restore() {
+  void restore(Configuration first) {
     parts.choice.onFallback(this::adaptToIpvs);
     parts.director.run(parts.orders.restore());
     // The services of a plane that is adopted have clients.
