@@ -1,5 +1,9 @@
 package dev.sluice.daemon.reload;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.global.GlobalDefs;
@@ -9,11 +13,13 @@ import dev.sluice.linux.state.AtomicFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -112,7 +118,12 @@ public final class ReloadFiles {
       if (marker != null) {
         FileError.demandRegular(marker);
         AtomicFile.createFolderOf(marker);
-        AtomicFile.write(marker, "", PosixFilePermissions.fromString("rw-r--r--"));
+        // In place: others may wait for the deletion of this very file.
+        Files.newByteChannel(
+                marker,
+                Set.of(CREATE, WRITE, TRUNCATE_EXISTING, LinkOption.NOFOLLOW_LINKS),
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-r--r--")))
+            .close();
       }
     } catch (IOException e) {
       warn("create", marker, e);

@@ -29,7 +29,8 @@ class ReloadFilesTest {
   @Test
   void itIsEmptyDuringAReloadAndGoneAfterIt() throws IOException {
     Path file = Files.writeString(folder.resolve("busy"), "mine");
-    assertThat(with("reload_file " + file).during(() -> Files.exists(file) && isEmpty(file)))
+    Path same = Files.createLink(folder.resolve("same"), file);
+    assertThat(with("reload_file " + file).during(() -> Files.exists(file) && isEmpty(same)))
         .isTrue();
     assertThat(file).doesNotExist();
   }
