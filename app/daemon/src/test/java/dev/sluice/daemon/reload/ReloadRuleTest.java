@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class ReloadRuleTest {
   private static @Nullable String refusal(String text) {
@@ -315,14 +314,21 @@ class ReloadRuleTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"ten", "10/s", "0", "100001"})
-  void aMistypedLimitPerClientDoesNotEndTheLimit(String typed) throws IOException {
-    String limited =
-        SERVICE.replace("80 {\n  real", "80 {\n  max_new_connections_per_client %s\n  real");
+  @CsvSource({
+    "max_new_connections, ten",
+    "max_new_connections, 10/s",
+    "max_new_connections, 0",
+    "max_new_connections_per_client, ten",
+    "max_new_connections_per_client, 10/s",
+    "max_new_connections_per_client, 0",
+    "max_new_connections_per_client, 100001"
+  })
+  void aMistypedLimitDoesNotEndTheLimit(String keyword, String typed) throws IOException {
+    String limited = SERVICE.replace("80 {\n  real", "80 {\n  " + keyword + " %s\n  real");
     LoadResult before = read(limited.formatted("10"));
     assertThat(ReloadRule.loss(before, read(limited.formatted(typed)), true, true, "reload"))
         .asString()
-        .contains("max_new_connections_per_client of virtual_server");
+        .contains(keyword + " of virtual_server");
     assertThat(ReloadRule.loss(before, read(SERVICE), true, true, "reload")).isNull();
   }
 

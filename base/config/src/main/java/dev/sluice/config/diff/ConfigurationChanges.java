@@ -1,6 +1,7 @@
 package dev.sluice.config.diff;
 
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.forwarding.ConnectionLimits;
 import dev.sluice.config.model.forwarding.Forwarding;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
@@ -119,7 +120,11 @@ public final class ConfigurationChanges {
         if (connectionLog(block) != null && connectionLog(other) == null) {
           lost.add("connection_log of " + name);
         }
-        if (limitsEachClient(block) && !limitsEachClient(other)) {
+        if (limits(block).newConnections() > 0 && limits(other).newConnections() == 0) {
+          lost.add("max_new_connections of " + name);
+        }
+        if (limits(block).newConnectionsPerClient() > 0
+            && limits(other).newConnectionsPerClient() == 0) {
           lost.add("max_new_connections_per_client of " + name);
         }
         if (block instanceof VrrpInstance was && other instanceof VrrpInstance is) {
@@ -174,11 +179,11 @@ public final class ConfigurationChanges {
     };
   }
 
-  private static boolean limitsEachClient(Object block) {
+  private static ConnectionLimits limits(Object block) {
     return switch (block) {
-      case VirtualServer s -> s.limits().newConnectionsPerClient() > 0;
-      case SelectedService s -> limitsEachClient(s.service());
-      default -> false;
+      case VirtualServer s -> s.limits();
+      case SelectedService s -> limits(s.service());
+      default -> ConnectionLimits.none();
     };
   }
 
