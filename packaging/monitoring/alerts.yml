@@ -3,6 +3,9 @@
 # compare them. Page on severity critical only: it means that clients fail now. A warning means
 # that redundancy is lost or that clients will fail later, and a notice means neither.
 #
+# Scrape every 15 to 60 s. Directors are read at different moments, so a switchover looks like no
+# master, or like two, until each has been read again. The first two alerts wait longer than that.
+#
 # An alert about one director is critical only while that director reports its cause as critical.
 # "unless ... == 0" keeps those alerts working for versions without sluice_problems.
 groups:
@@ -10,7 +13,7 @@ groups:
     rules:
       - alert: SluiceNoMaster
         expr: sum by (job, exported_instance) (sluice_vrrp_state{state="MASTER"}) == 0
-        for: 15s
+        for: 90s
         labels:
           severity: critical
         annotations:
@@ -21,7 +24,7 @@ groups:
 
       - alert: SluiceTwoMasters
         expr: sum by (job, exported_instance) (sluice_vrrp_state{state="MASTER"}) > 1
-        for: 30s
+        for: 90s
         labels:
           severity: critical
         annotations:
@@ -91,13 +94,14 @@ groups:
             another director can forward, run 'sluice stop' on this one meanwhile.
 
       - alert: SluiceCriticalProblem
-        # Every critical problem that no alert above already reports in more detail.
+        # Every critical problem that no alert above already reports in more detail. The first two
+        # wait longer than this one, so they also count while they are pending.
         expr: >-
           sluice_problems{severity="critical"} > 0
           unless (sluice_problems{code=~"instance_fault"}
-            and on (job) ALERTS{alertname="SluiceNoMaster", alertstate="firing"})
+            and on (job) ALERTS{alertname="SluiceNoMaster"})
           unless (sluice_problems{code=~"split_brain"}
-            and on (job) ALERTS{alertname="SluiceTwoMasters", alertstate="firing"})
+            and on (job) ALERTS{alertname="SluiceTwoMasters"})
           unless (sluice_problems{code=~"service_down|service_below_quorum"}
             and on (job, instance) ALERTS{alertname="SluiceServiceDown", alertstate="firing"})
           unless (sluice_problems{code=~"clients_unanswered|server_loops|local_ports_exhausted|address_taken"}

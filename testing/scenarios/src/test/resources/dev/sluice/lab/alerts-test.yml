@@ -63,6 +63,21 @@ tests:
         exp_samples:
           - {labels: '{alertname="SluiceTwoMasters"}', value: 1}
 
+  - name: a fault of both directors, and a split brain, each page with one alert
+    interval: 15s
+    input_series:
+      - {series: 'sluice_vrrp_state{job="web", instance="lb1", exported_instance="VI_1", state="MASTER"}', values: '0x20'}
+      - {series: 'sluice_problems{job="web", instance="lb1", code="instance_fault", severity="critical"}', values: '1x20'}
+      - {series: 'sluice_vrrp_state{job="shop", instance="lb7", exported_instance="VI_1", state="MASTER"}', values: '1x20'}
+      - {series: 'sluice_vrrp_state{job="shop", instance="lb8", exported_instance="VI_1", state="MASTER"}', values: '1x20'}
+      - {series: 'sluice_problems{job="shop", instance="lb7", code="split_brain", severity="critical"}', values: '1x20'}
+    promql_expr_test:
+      - expr: count by (alertname) (max_over_time(ALERTS{alertstate="firing"}[5m]))
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="SluiceNoMaster"}', value: 1}
+          - {labels: '{alertname="SluiceTwoMasters"}', value: 1}
+
   - name: one director dies, later the other
     interval: 15s
     input_series:
