@@ -132,8 +132,8 @@ record NewCluster(
        firewalld:
          firewall-cmd --permanent --add-protocol=vrrp
          firewall-cmd --permanent --add-port=8849/tcp --add-port=8849/udp && firewall-cmd --reload
-       ufw:
-         for d in %3$s; do ufw allow proto vrrp from $d; ufw allow proto tcp from $d to any port 22,8849; ufw allow proto udp from $d to any port 8849; done
+       ufw, which before 0.36.2 cannot name VRRP, so this allows all traffic from the directors:
+         for d in %3$s; do ufw allow from $d; done
     """
         .formatted(
             vip.address instanceof Inet4Address ? "ip" : "ip6",

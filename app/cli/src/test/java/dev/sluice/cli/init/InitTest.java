@@ -101,7 +101,7 @@ class InitTest {
         .contains(
             "ip saddr { 192.0.2.11, 192.0.2.12 } udp dport 8849 accept",
             "--add-port=8849/udp",
-            "ufw allow proto udp from $d to any port 8849");
+            "for d in 192.0.2.11 192.0.2.12; do ufw allow from $d; done");
   }
 
   @Test
