@@ -39,6 +39,7 @@ public final class SecretKeywords {
       }
     });
     BY_PART.put("token", Secrecy.NOT_A_PATH);
+    BY_PART.put("login", Secrecy.NOT_A_PATH);
   }
 
   private SecretKeywords() {}
@@ -70,12 +71,14 @@ public final class SecretKeywords {
     if (near.isPresent()) {
       return of(near.get());
     }
+    Secrecy found = Secrecy.NONE;
     for (String part : lower.replace('-', '_').split("_", -1)) {
       Secrecy secrecy = BY_PART.get(part);
-      if (secrecy != null) {
-        return secrecy;
+      // In 'proxy_password', the second part says more than the first.
+      if (secrecy != null && (found == Secrecy.NONE || found == Secrecy.URL_WITH_CREDENTIALS)) {
+        found = secrecy;
       }
     }
-    return Secrecy.NONE;
+    return found;
   }
 }

@@ -3,6 +3,8 @@ package dev.sluice.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.address.FloatingAddress;
+import java.net.URI;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +30,37 @@ class FloatingAddressTest {
         .extracting(FloatingAddress::instance)
         .containsExactly("web");
     assertThat(loaded.losses()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "http://web_proxy.test:3128/, http://web_proxy.test:3128",
+    "192.0.2.1:8080, http://192.0.2.1:8080",
+    "http://[2001:db8::1]:80, http://[2001:db8::1]:80"
+  })
+  void readsAProxy(String written, URI url) {
+    LoadResult loaded =
+        load("203.0.113.10", "provider aws_private;proxy_login_file /l;proxy " + written);
+    assertThat(loaded.configuration().floatingAddresses().getFirst().access().proxy())
+        .isEqualTo(new FloatingAddress.Proxy(url, Path.of("/l")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "proxy http://me:5ec4e7@p:3128",
+        "proxy http://me:5ec4e7#x@p:3128",
+        "proxy http://p:3128 me:5ec4e7",
+        "https_proxy=http://me:5ec4e7@p:3128",
+        "proxy_password 5ec4e7",
+        "proxy_login me:5ec4e7",
+        "proxy_login_file me:5ec4e7"
+      })
+  void aProxyPasswordInTheWrongPlaceIsNotShown(String line) {
+    LoadResult loaded = load("203.0.113.10", "provider aws_private;" + line);
+    assertThat(loaded.diagnostics()).isNotEmpty();
+    assertThat(loaded.diagnostics() + " " + loaded.text().blocksWith("", 100))
+        .doesNotContain("5ec4e7");
   }
 
   @Test
@@ -87,6 +120,9 @@ class FloatingAddressTest {
           203.0.113.10    | provider aws_private;route_table rtb-1         | does not use
           203.0.113.10    | provider aws_private;serverid eni-1            | misspelt
           203.0.113.10    | provider aws_private;endpiont https://api.io   | misspelt
+          203.0.113.10    | provider aws_private;proxy http://me:pw@p:3128 | proxy_login_file
+          203.0.113.10    | provider aws_private;proxy_login_file /l       | no proxy
+          203.0.113.10    | provider aws_private;proxi http://p:3128       | misspelt
           203.0.113.10    | provider aws_route                             | no route table
           203.0.113.10    | provider command;command /absent               | no command that can run
           203.0.113.10    | provider aws_private;vrrp_instance wbe         | does not exist

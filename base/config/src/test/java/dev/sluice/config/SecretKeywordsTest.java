@@ -137,6 +137,9 @@ final class SecretKeywordsTest {
     assertThat(SecretKeywords.mask("path", "/health")).isEqualTo("/health");
     assertThat(SecretKeywords.mask("path", "/health?key=1")).isEqualTo("/health?***");
     assertThat(SecretKeywords.mask("header", "X-Key: 1")).isEqualTo("X-Key: ***");
+    for (String url : List.of("http://squid:3128", "https://[2001:db8::1]:8443/v1")) {
+      assertThat(SecretKeywords.mask("proxy", url)).isEqualTo(url);
+    }
     assertThat(SecretKeywords.mask("weight", "1")).isEqualTo("1");
     assertThat(new Script(List.of("/bin/x", "-p", "1"), null).shown()).isEqualTo("/bin/x *** ***");
   }

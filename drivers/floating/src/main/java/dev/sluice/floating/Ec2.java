@@ -110,8 +110,9 @@ final class Ec2 {
                 .append(URLEncoder.encode(value, StandardCharsets.UTF_8)));
     URI url = endpoint();
     AwsCredentials identity = credentials.get();
+    HttpProxy proxy = HttpProxy.of(url, settings.access().proxy(), System.getenv());
     Http.Response response =
-        Http.send("POST", url, signed(url, form.toString(), identity), form.toString(), false);
+        Http.send("POST", url, signed(url, form.toString(), identity), form.toString(), proxy);
 
     if (!response.isOk()) {
       throw error(response, Xml.parse(response.body()).get("Errors").get("Error"), identity);

@@ -83,13 +83,15 @@ final class Http {
   /**
    * Sends a request.
    *
-   * @param direct true: never through a proxy
+   * @param proxy null: connect directly
    */
   static Response send(
-      String method, URI url, Map<String, String> headers, @Nullable String body, boolean direct)
+      String method,
+      URI url,
+      Map<String, String> headers,
+      @Nullable String body,
+      @Nullable HttpProxy proxy)
       throws Refusal {
-
-    HttpProxy proxy = direct ? null : HttpProxy.of(url, System.getenv());
     String where = url.getAuthority() + (proxy == null ? "" : " through the proxy " + proxy);
     String firstHop = proxy == null ? url.getHost() : proxy.host();
     var request = new BasicClassicHttpRequest(method, url);
@@ -108,7 +110,8 @@ final class Http {
         ADDRESSES.answered(firstHop, remote.getAddress());
       }
       if (proxy != null && isSecure(url) && context.getSSLSession() == null) {
-        throw response.refusal(response.reason(), "", "no tunnel to " + where);
+        String advice = response.status() == 407 ? " (check the proxy's login)" : "";
+        throw response.refusal(response.reason(), "", "no tunnel to " + where + advice);
       }
       return response;
     } catch (UnknownHostException _) {

@@ -18,7 +18,7 @@ record Metadata(URI base) {
     try {
       Http.Response response =
           Http.send(
-              method, URI.create(base + path), headers, method.equals("PUT") ? "" : null, true);
+              method, URI.create(base + path), headers, method.equals("PUT") ? "" : null, null);
       if (!response.isOk()) {
         throw response.refusal(response.reason(), "", path);
       }

@@ -20,6 +20,7 @@ final class TokenApi {
 
   private final URI base;
   private final Path tokenFile;
+  private final FloatingAddress.@Nullable Proxy proxy;
   private final BiFunction<Http.Response, Json, Refusal> errors;
   final Account account;
   final Account.Reader reader;
@@ -32,6 +33,7 @@ final class TokenApi {
       BiFunction<Http.Response, Json, Refusal> errors) {
     this.base = Objects.requireNonNullElse(settings.access().endpoint(), URI.create(usualBase));
     this.tokenFile = Objects.requireNonNull(settings.access().tokenFile());
+    this.proxy = settings.access().proxy();
     this.errors = errors;
     this.account = account;
     this.reader = account.new Reader();
@@ -48,13 +50,14 @@ final class TokenApi {
 
   Json send(String method, String path, @Nullable Map<String, Object> body) throws Refusal {
     String token = token();
+    URI url = URI.create(base + path);
     Http.Response response =
         Http.send(
             method,
-            URI.create(base + path),
+            url,
             Map.of("Authorization", "Bearer " + token, "Content-Type", "application/json"),
             body == null ? null : Json.write(body),
-            false);
+            HttpProxy.of(url, proxy, System.getenv()));
     account.count(response);
     Json answer = Json.parse(response.body());
     if (!response.isOk()) {

@@ -3,19 +3,61 @@ package dev.sluice.floating;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.config.model.address.FloatingAddress;
+import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class HttpProxyTest {
   private static HttpProxy proxy(String host, String proxy, String except) throws Refusal {
     return HttpProxy.of(
-        URI.create("https://" + host + "/v1"), Map.of("https_proxy", proxy, "NO_PROXY", except));
+        URI.create("https://" + host + "/v1"),
+        null,
+        Map.of("https_proxy", proxy, "NO_PROXY", except));
+  }
+
+  private static HttpProxy written(Path login) throws Refusal {
+    return HttpProxy.of(
+        URI.create("https://api.test/v1"),
+        new FloatingAddress.Proxy(URI.create("http://web_proxy:3128"), login),
+        Map.of("https_proxy", "http://other:pw@squid", "no_proxy", "*"));
+  }
+
+  @Test
+  void theKeywordOverridesTheEnvironment(@TempDir Path folder) throws Refusal, IOException {
+    assertThat(written(null)).isEqualTo(new HttpProxy("web_proxy", 3128, null));
+    Path file = folder.resolve("login");
+    for (String form : List.of("%s", "%s\n", "\uFEFF%s\r\n\r\n")) {
+      Files.writeString(file, form.formatted("me:p%40 @:#\u00e4"));
+      assertThat(written(file)).isEqualTo(new HttpProxy("web_proxy", 3128, "me:p%40 @:#\u00e4"));
+    }
+  }
+
+  @Test
+  void aWrongLoginFileIsRefusedWithoutItsPassword(@TempDir Path folder) throws IOException {
+    Path file = folder.resolve("login");
+    assertThatThrownBy(() -> written(file)).hasMessageContaining("cannot read proxy_login_file");
+    assertThatThrownBy(() -> written(folder)).hasMessageContaining("not a regular file");
+    for (String wrong :
+        List.of(
+            "", "secret", ":secret", "a:secret\nb:c", "a:secret\u00e4", "a:secret".repeat(600))) {
+      Files.writeString(file, wrong, StandardCharsets.ISO_8859_1);
+      assertThatThrownBy(() -> written(file))
+          .hasMessageContaining("USER:PASSWORD")
+          .hasMessageNotContaining("secret");
+    }
   }
 
   @Test
   void readsTheUsualForms() throws Refusal {
+    assertThat(proxy("api.test", "http://me:p%40ss@web_proxy", ""))
+        .isEqualTo(new HttpProxy("web_proxy", 1080, "me:p@ss"));
     assertThat(proxy("api.test", "squid:3128", "")).isEqualTo(new HttpProxy("squid", 3128, null));
     assertThat(proxy("api.test", "http://me:p%40ss@[2001:db8::1]:8080/\r", ""))
         .isEqualTo(new HttpProxy("2001:db8::1", 8080, "me:p@ss"))

@@ -312,8 +312,10 @@ class SecretsTest {
         Files.readAllLines(Requirements.repository().resolve("docs/reference/configuration.md"))) {
       place = line.startsWith("## ") ? line.substring(3) : place;
       Matcher row = ROW.matcher(line);
-      // These two hide only values that are errors, which would take the block out.
-      if (row.matches() && !Set.of("token_file", "endpoint").contains(row.group(1))) {
+      // These hide only values that are errors, which would take the block out.
+      if (row.matches()
+          && !Set.of("token_file", "endpoint", "proxy", "proxy_login_file")
+              .contains(row.group(1))) {
         rows.add(new Row(place, row.group(1), row.group(2)));
       }
     }

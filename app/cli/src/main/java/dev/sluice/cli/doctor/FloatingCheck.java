@@ -50,6 +50,6 @@ final class FloatingCheck {
         : Finding.warn(
             subject,
             fact,
-            "try again; if it lasts, check the route to the API, https_proxy, and the provider's status and rate limit");
+            "try again; if it lasts, check the route to the API, the proxy, and the provider's status and rate limit");
   }
 }

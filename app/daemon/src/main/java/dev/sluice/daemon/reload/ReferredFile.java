@@ -28,6 +28,7 @@ record ReferredFile(Kind kind, String name) {
     CERTIFICATE("certificate", true),
     KEY("key", true),
     TOKEN("token_file", true),
+    PROXY_LOGIN("proxy_login_file", true),
     KUBECONFIG("kubeconfig", true);
 
     final String words;

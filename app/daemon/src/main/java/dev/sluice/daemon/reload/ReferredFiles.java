@@ -104,6 +104,8 @@ final class ReferredFiles {
     for (FloatingAddress address : configuration.floatingAddresses()) {
       add(address.access().command());
       add(Kind.TOKEN, address.access().tokenFile());
+      FloatingAddress.Proxy proxy = address.access().proxy();
+      add(Kind.PROXY_LOGIN, proxy == null ? null : proxy.loginFile());
     }
     if (configuration.kubernetes() != null) {
       add(Kind.KUBECONFIG, configuration.kubernetes().kubeconfig());

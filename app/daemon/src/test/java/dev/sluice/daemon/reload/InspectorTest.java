@@ -115,7 +115,7 @@ class InspectorTest {
         virtual_server 192.0.2.10 80 {;lb_kind DR;protocol TCP;real_server file /r/21 80 {;};}
         SSL {;ca /r/22;certificate /r/23;key /r/24;}
         api {;listen 127.0.0.1:8443;certificate /r/25;key /r/26;}
-        floating_address 192.0.2.10 {;provider hetzner;token_file /r/27;}
+        floating_address 192.0.2.10 {;provider hetzner;token_file /r/27;proxy p:1;proxy_login_file /r/30;}
         floating_address 192.0.2.9 {;provider command;command /r/28;}
         kubernetes {;kubeconfig /r/29;carried_by web;pool p 192.0.2.128/28;}
         """;

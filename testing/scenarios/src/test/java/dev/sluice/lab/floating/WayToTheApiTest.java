@@ -41,6 +41,7 @@ class WayToTheApiTest {
 
   private Tenant tenant;
   private Path folder;
+  private String proxyLines = "";
 
   @Test
   void reachesTheApiWhereCurlDoes(Lab lab) throws Exception {
@@ -66,6 +67,11 @@ class WayToTheApiTest {
         .contains(
             "api.test:8443 is not signed by an authority in /etc/",
             "HTTP 407: no tunnel to other.test");
+
+    Path login = Files.writeString(folder.resolve("login"), "me:pw\n");
+    proxyLines = "\nproxy http://web_proxy:3128\nproxy_login_file " + login;
+    assertThat(doctor("10.95.0.254 web_proxy\n", trust, "no_proxy=*"))
+        .containsPattern("203.0.113.10 .*may take it");
   }
 
   private SSLContext certify() throws Exception {
@@ -89,7 +95,7 @@ class WayToTheApiTest {
 
   /** Of two addresses: one at api.test, and one at a name that the certificate lacks. */
   private String doctor(String hosts, String... environment) throws Exception {
-    String lines = "provider hetzner\nserver_id 1\ntoken_file " + tenant.tokenFile;
+    String lines = "provider hetzner\nserver_id 1\ntoken_file " + tenant.tokenFile + proxyLines;
     String other = Tenant.file("2001:db8:1::5", "https://other.test:8443/v1", lines);
     Path file =
         Files.writeString(

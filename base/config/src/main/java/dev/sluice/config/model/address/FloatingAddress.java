@@ -36,7 +36,19 @@ public record FloatingAddress(
 
   /** Blocks with the same account share a rate limit, and the provider's answers. */
   public record Account(
-      String provider, @Nullable URI endpoint, @Nullable Path tokenFile, @Nullable String region) {}
+      String provider,
+      @Nullable URI endpoint,
+      @Nullable Path tokenFile,
+      @Nullable String region,
+      @Nullable Proxy proxy) {}
+
+  /**
+   * The HTTP proxy that leads to the API.
+   *
+   * @param url {@code http://HOST:PORT}
+   * @param loginFile holds {@code USER:PASSWORD}; null: the proxy needs no login
+   */
+  public record Proxy(URI url, @Nullable Path loginFile) {}
 
   /** Its account. Nothing is known of a command's, so each has its own. */
   public Account account() {
@@ -47,7 +59,8 @@ public record FloatingAddress(
           case DIGITALOCEAN -> "digitalocean";
           case COMMAND -> Addresses.text(address);
         };
-    return new Account(name, access.endpoint(), access.tokenFile(), access.region());
+    return new Account(
+        name, access.endpoint(), access.tokenFile(), access.region(), access.proxy());
   }
 
   /** Who moves the address, and which kind of address it is there. */
@@ -78,12 +91,14 @@ public record FloatingAddress(
    * How the provider is reached. What is null or empty has its default, or does not apply.
    *
    * @param endpoint the base of the API
+   * @param proxy null: the environment decides
    * @param metadata the base of the metadata service
    * @param privateAddress to which an Elastic IP leads
    */
   public record Access(
       @Nullable Path tokenFile,
       @Nullable URI endpoint,
+      @Nullable Proxy proxy,
       @Nullable URI metadata,
       @Nullable String region,
       List<String> routeTables,

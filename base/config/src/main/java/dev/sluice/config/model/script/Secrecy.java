@@ -19,8 +19,12 @@ public enum Secrecy {
   ARGUMENTS("arguments", "[^\\s=]*[\\s=]\\s*"),
   /** What is not an absolute path: it may be what belongs into the file. */
   NOT_A_PATH("anything but a path", "(?:\"?/\\S*\\s*)?"),
-  /** All of a URL that has a user or a query. */
-  URL_WITH_CREDENTIALS("a URL with user or query", "(?=.*[@?])"),
+  /**
+   * All of a URL that has a user or a query. A colon that belongs to no scheme, port or IPv6
+   * address counts too: a {@code #} in the password cuts the rest of the line off.
+   */
+  URL_WITH_CREDENTIALS(
+      "a URL with user or query", "(?=.*(?:[@?]|:(?!//|\\d{1,5}(?![^/\\s\"])|[\\p{XDigit}:.]*])))"),
   /** What follows the ID of {@code ID MATERIAL}. */
   KEY_MATERIAL("key material", "(?:\\d{1,3}\\s+)?");
 

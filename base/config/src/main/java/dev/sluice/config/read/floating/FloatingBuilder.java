@@ -48,6 +48,8 @@ public final class FloatingBuilder extends BlockValues {
           "token_file",
           "server_id",
           "endpoint",
+          "proxy",
+          "proxy_login_file",
           "metadata_endpoint",
           "region",
           "route_table",
@@ -69,7 +71,7 @@ public final class FloatingBuilder extends BlockValues {
           .meaning("The instance whose master holds the address.");
 
   private static final Setting<Path> TOKEN_FILE =
-      essential("token_file", FloatingValues.file())
+      essential("token_file", FloatingValues.file("/etc/sluice/provider.token"))
           .secret(Secrecy.NOT_A_PATH)
           .meaning(
               "File with the API token; for AWS an optional credentials file. Read for each call.");
@@ -89,6 +91,17 @@ public final class FloatingBuilder extends BlockValues {
           .standard("the provider's")
           .secret(Secrecy.URL_WITH_CREDENTIALS)
           .meaning("Base URL of the API.");
+
+  private static final Setting<URI> PROXY =
+      essential("proxy", FloatingValues.proxy())
+          .standard("https_proxy of the environment")
+          .secret(Secrecy.URL_WITH_CREDENTIALS)
+          .meaning("HTTP proxy for calls to the API. The metadata service is asked directly.");
+
+  private static final Setting<Path> PROXY_LOGIN_FILE =
+      essential("proxy_login_file", FloatingValues.file("/etc/sluice/proxy.login"))
+          .secret(Secrecy.NOT_A_PATH)
+          .meaning("File with USER:PASSWORD for the proxy. Read for each call.");
 
   private static final Setting<URI> METADATA_ENDPOINT =
       essential("metadata_endpoint", FloatingValues.url())
@@ -205,6 +218,7 @@ public final class FloatingBuilder extends BlockValues {
         new FloatingAddress.Access(
             find(TOKEN_FILE),
             find(ENDPOINT),
+            has(PROXY) ? new FloatingAddress.Proxy(get(PROXY), find(PROXY_LOGIN_FILE)) : null,
             find(METADATA_ENDPOINT),
             find(REGION),
             all(ROUTE_TABLE),
@@ -251,6 +265,9 @@ public final class FloatingBuilder extends BlockValues {
     if (WITH_TOKEN.contains(provider) && !has(TOKEN_FILE)) {
       return new Fault("has no token for " + kind, "add a line token_file FILE");
     }
+    if (has(PROXY_LOGIN_FILE) && !has(PROXY)) {
+      return new Fault("has a proxy_login_file, but no proxy", "add a line proxy http://HOST:PORT");
+    }
     if (provider == ProviderKind.AWS_ROUTE && !has(ROUTE_TABLE)) {
       return new Fault("has no route table", "add a line route_table ID for each");
     }
@@ -282,6 +299,7 @@ public final class FloatingBuilder extends BlockValues {
     misplaced.put("region", has(REGION) && !AWS.contains(of));
     misplaced.put("token_file", has(TOKEN_FILE) && of == ProviderKind.COMMAND);
     misplaced.put("endpoint", has(ENDPOINT) && of == ProviderKind.COMMAND);
+    misplaced.put("proxy", has(PROXY) && of == ProviderKind.COMMAND);
     misplaced.put("metadata_endpoint", has(METADATA_ENDPOINT) && of == ProviderKind.COMMAND);
     return misplaced.keySet().stream()
         .filter(line -> misplaced.getOrDefault(line, false))

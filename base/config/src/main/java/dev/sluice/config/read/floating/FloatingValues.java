@@ -8,11 +8,17 @@ import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The kinds of values of a {@code floating_address}. */
 final class FloatingValues {
   private static final int LONGEST_ID = 128;
+
+  /** Unlike {@link URI#getHost}, it allows an underscore in the name. */
+  private static final Pattern PROXY =
+      Pattern.compile("(?:http://)?((?:\\w[\\w.-]*|\\[[\\p{XDigit}:.]+]):([1-9]\\d{0,4}))/?");
 
   private FloatingValues() {}
 
@@ -56,12 +62,12 @@ final class FloatingValues {
     return text.length() <= LONGEST_ID && text.matches("[A-Za-z0-9][A-Za-z0-9.:_-]*");
   }
 
-  static ValueType<Path> file() {
+  static ValueType<Path> file(String example) {
     return new Parsed<Path>(
         "FILE",
         "the absolute path of a file",
         text -> text.matches("/\\P{Cc}*[^/\\p{Cc}]") ? Path.of(text) : null,
-        List.of("/etc/sluice/provider.token"),
+        List.of(example),
         List.of("token", "/etc/"));
   }
 
@@ -72,6 +78,26 @@ final class FloatingValues {
         FloatingValues::base,
         List.of("https://api.example.net/v1"),
         List.of("api.example.net", "https://me@api.example.net", "https://api.example.net/?a"));
+  }
+
+  static ValueType<URI> proxy() {
+    return new Parsed<URI>(
+        "URL",
+        "http://HOST:PORT; a login belongs in proxy_login_file",
+        FloatingValues::proxyUrl,
+        List.of("http://proxy.example.net:3128"),
+        List.of("http://proxy", "https://proxy:3128", "http://me@proxy:3128", "proxy:65536"));
+  }
+
+  private static @Nullable URI proxyUrl(String text) {
+    Matcher parts = PROXY.matcher(text);
+    try {
+      return parts.matches() && Integer.parseInt(parts.group(2)) <= 65535
+          ? new URI("http://" + parts.group(1))
+          : null;
+    } catch (URISyntaxException _) {
+      return null;
+    }
   }
 
   private static @Nullable URI base(String text) {
