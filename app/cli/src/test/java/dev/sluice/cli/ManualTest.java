@@ -74,6 +74,11 @@ class ManualTest {
   private static final Pattern STANDS_ALONE =
       Pattern.compile("(?m)^ *(vrrp_instance|virtual_server) ");
 
+  /** A commit's hash, also in a version such as {@code 1.g0a1b2c3}, or a load average. */
+  private static final Pattern DIARY =
+      Pattern.compile(
+          "\\bg?(?=[0-9]*[a-f])(?=[a-f]*[0-9])[0-9a-f]{7,40}\\b|(?i:load[\\s-]*(average|avg))");
+
   @TempDir Path folder;
 
   @Test
@@ -155,6 +160,26 @@ class ManualTest {
           .isLessThanOrEqualTo(page.name().equals("README.md") ? 900 : 2_000);
     }
     assertThat(written.stream().mapToLong(ManualPage::words).sum()).isLessThan(25_000);
+  }
+
+  @Test
+  void noPageNamesACommitOrALoadAverage() throws IOException {
+    assertThat(List.of("at 0a1b2c3", "0.1.0~7.g0a1b2c3", "a load\naverage of 3"))
+        .allMatch(DIARY.asPredicate());
+    for (ManualPage page : ManualPage.all()) {
+      assertThat(DIARY.matcher(page.text()).results().map(found -> found.group()))
+          .as(page.name())
+          .isEmpty();
+    }
+  }
+
+  /** Ubuntu 22.04 has ufw 0.36.1, which refuses {@code vrrp} and the numbers of protocols. */
+  @Test
+  void rulesForUfwNameOnlyTcpAndUdp() throws IOException {
+    assertThat(Files.readAllLines(DOCS.resolve("how-to/firewall.md")))
+        .filteredOn(line -> line.matches("ufw allow .*proto .*"))
+        .isNotEmpty()
+        .allMatch(line -> line.matches(".*proto (tcp|udp) .*"));
   }
 
   /** The decisions have an index of their own. */
