@@ -4,7 +4,7 @@
 # that redundancy is lost or that clients will fail later, and a notice means neither.
 #
 # Scrape every 15 to 60 s. Directors are read at different moments, so a switchover looks like no
-# master, or like two, until each has been read again. The first two alerts wait longer than that.
+# master, or like two, until each has been read again. The first three alerts wait longer than that.
 #
 # An alert about one director is critical only while that director reports its cause as critical.
 # "unless ... == 0" keeps those alerts working for versions without sluice_problems.
@@ -36,7 +36,7 @@ groups:
       - alert: SluiceAllDirectorsDown
         expr: >-
           max by (job) (up and on (job, instance) max_over_time(sluice_info[1d])) == 0
-        for: 30s
+        for: 90s
         labels:
           severity: critical
         annotations:
@@ -94,21 +94,21 @@ groups:
             another director can forward, run 'sluice stop' on this one meanwhile.
 
       - alert: SluiceCriticalProblem
-        # Every critical problem that no alert above already reports in more detail. The first two
-        # wait longer than this one, so they also count while they are pending.
+        # Every critical problem that no alert above already reports in more detail. It waits as long
+        # as they do, or it would page first.
         expr: >-
           sluice_problems{severity="critical"} > 0
           unless (sluice_problems{code=~"instance_fault"}
-            and on (job) ALERTS{alertname="SluiceNoMaster"})
+            and on (job) ALERTS{alertname="SluiceNoMaster", alertstate="firing"})
           unless (sluice_problems{code=~"split_brain"}
-            and on (job) ALERTS{alertname="SluiceTwoMasters"})
+            and on (job) ALERTS{alertname="SluiceTwoMasters", alertstate="firing"})
           unless (sluice_problems{code=~"service_down|service_below_quorum"}
             and on (job, instance) ALERTS{alertname="SluiceServiceDown", alertstate="firing"})
           unless (sluice_problems{code=~"clients_unanswered|server_loops|local_ports_exhausted|address_taken"}
             and on (job, instance) ALERTS{alertname="SluiceClientsNotServed", alertstate="firing"})
           unless (sluice_problems{code=~"plane_failed|cannot_forward"}
             and on (job, instance) ALERTS{alertname="SluiceNotForwarding", alertstate="firing"})
-        for: 1m
+        for: 90s
         labels:
           severity: critical
         annotations:

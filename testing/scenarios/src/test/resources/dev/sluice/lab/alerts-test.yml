@@ -78,6 +78,16 @@ tests:
           - {labels: '{alertname="SluiceNoMaster"}', value: 1}
           - {labels: '{alertname="SluiceTwoMasters"}', value: 1}
 
+  - name: a restart of one director after the other does not page
+    interval: 15s
+    input_series:
+      - {series: 'up{job="web", instance="lb1"}', values: '1 _ _ _ 0 _ _ _ 1x10'}
+      - {series: 'up{job="web", instance="lb2"}', values: '1 1 _ _ _ 0 _ _ _ 1x10'}
+      - {series: 'sluice_info{job="web", instance="lb1"}', values: '1'}
+      - {series: 'sluice_info{job="web", instance="lb2"}', values: '1'}
+    promql_expr_test:
+      - {expr: 'max_over_time(ALERTS{alertstate="firing"}[5m])', eval_time: 4m}
+
   - name: one director dies, later the other
     interval: 15s
     input_series:
@@ -245,7 +255,7 @@ tests:
       - {series: 'sluice_problems{job="web", instance="lb1", code="plane_failed", severity="critical"}', values: '1x9'}
     promql_expr_test:
       - expr: count by (alertname, severity, code) (ALERTS{alertstate="firing"})
-        eval_time: 1m
+        eval_time: 2m
         exp_samples:
           - {labels: '{alertname="SluiceClientsNotServed", severity="critical"}', value: 1}
           - {labels: '{alertname="SluiceCriticalProblem", severity="critical", code="plane_failed"}', value: 1}
