@@ -1,6 +1,7 @@
 package dev.sluice.linux;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.DirectoryStream;
@@ -11,6 +12,9 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 
 /**
  * Loads the parts of sluice that bring large libraries, when a configuration first asks for them
@@ -27,7 +31,7 @@ public final class Plugins {
    * call this on a thread of the plugin's own.
    *
    * @param plugin the name of its folder
-   * @throws IOException the plugin is not installed, or incomplete
+   * @throws IOException the plugin is not installed, incomplete, or of another version
    */
   public static <T> T create(String plugin, String className, Class<T> type) throws IOException {
     ClassLoader loader = loader(plugin);
@@ -62,11 +66,48 @@ public final class Plugins {
         jars.add(file.toUri().toURL());
       }
     } catch (IOException e) {
-      throw new IOException(
-          "cannot read the plugin " + folder + ": " + FileError.reason(e) + "; reinstall sluice",
-          e);
+      throw unreadable(folder, e);
+    }
+    try (InputStream own = Plugins.class.getResourceAsStream("/" + buildOf("sluice-linux"))) {
+      // Classes outside a jar have no version.
+      if (own != null) {
+        demandVersion(folder, version(own));
+      }
     }
     jars.sort(Comparator.comparing(URL::toString));
     return jars.toArray(URL[]::new);
+  }
+
+  /** A daemon that an upgrade has left running finds the plugins of the new version. */
+  static void demandVersion(Path folder, String own) throws IOException {
+    String name = "sluice-" + folder.getFileName();
+    String installed;
+    try (var jar = new ZipFile(folder.resolve(name + ".jar").toFile())) {
+      ZipEntry build = jar.getEntry(buildOf(name));
+      installed = build == null ? "unknown" : version(jar.getInputStream(build));
+    } catch (IOException e) {
+      throw unreadable(folder, e);
+    }
+    if (!installed.equals(own)) {
+      throw new IOException(
+          "the plugin %s has version %s, but this process has %s; restart sluice to finish the upgrade"
+              .formatted(folder, installed, own));
+    }
+  }
+
+  /** Where Maven describes the build in a jar. */
+  private static String buildOf(String artifact) {
+    return "META-INF/maven/dev.sluice/" + artifact + "/pom.properties";
+  }
+
+  private static String version(InputStream build) throws IOException {
+    var properties = new Properties();
+    properties.load(build);
+    return properties.getProperty("version", "unknown");
+  }
+
+  private static IOException unreadable(Path folder, IOException e) {
+    return new IOException(
+        "cannot read the plugin " + folder + ": " + FileError.reason(e) + "; reinstall sluice", e);
   }
 }

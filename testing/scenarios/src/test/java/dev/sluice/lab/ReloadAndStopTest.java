@@ -48,7 +48,13 @@ class ReloadAndStopTest {
         .contains("(1 error), see 'sluice check", "unknown keyword 'priorty'");
     assertThat(director.verb("status").out()).contains("unknown keyword 'priorty'");
 
+    assertThat(director.verb("reload", "--dry-run").orThrow()).contains("would be taken");
     director.configure("vrrp_instance web {\n");
+    Command.Result tested = director.verb("reload", "--dry-run");
+    assertThat(tested.status()).isEqualTo(1);
+    assertThat(tested.err()).contains("would be refused", "never closed");
+    assertThat(director.verb("status").out()).doesNotContain("was refused at");
+
     Command.Result broken = director.verb("reload");
     assertThat(broken.status()).isEqualTo(1);
     assertThat(broken.out()).isEmpty();

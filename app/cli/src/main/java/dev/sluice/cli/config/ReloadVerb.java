@@ -11,6 +11,7 @@ import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.daemon.process.DaemonSignal;
+import java.io.PrintStream;
 import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
@@ -38,18 +39,50 @@ public final class ReloadVerb implements Verb {
             .description(
                 "apply even if an error removes something that runs, or nothing would remain")
             .build());
+    spec.addOption(
+        OptionSpec.builder("--dry-run")
+            .type(boolean.class)
+            .description("only report whether the daemon would take the file")
+            .build());
     Output.declare(spec);
   }
 
   @Override
   public int run(ParseResult line, Context context) {
     Output output = Output.of(line);
-    Request request = new Request.Reload(line.hasMatchedOption("--force"));
+    var request = new Request.Reload(line.hasMatchedOption("--force"));
+    if (line.hasMatchedOption("--dry-run")) {
+      return dryRun(request, output, context);
+    }
     String text =
         DaemonQuestion.ask(
             context.runtime(), d -> DaemonQuestion.order(d, request, DaemonSignal.HUP));
     ReloadAnswer answer = Api.from(ReloadAnswer.class, text);
     return tell(answer, output, context);
+  }
+
+  private static int dryRun(Request.Reload reload, Output output, Context context) {
+    ReloadAnswer answer =
+        DaemonQuestion.ask(
+            context.runtime(),
+            daemon -> {
+              // Daemons that ignore dry_run, and would reload, refuse this younger request.
+              var _ = daemon.ask(new Request.ListFiles());
+              return daemon.ask(Request.Guarded.of(reload, true, null), ReloadAnswer.class);
+            });
+    boolean possible = answer.result() == ReloadOutcome.POSSIBLE;
+    PrintStream out = context.terminal().out();
+    if (output == Output.JSON) {
+      out.println(Api.toJson(answer));
+    } else if (possible) {
+      out.println(answer.configFile() + " would be taken: " + ReloadAnswer.words(answer.changes()));
+    } else {
+      throw CommandException.failed(
+          answer.configFile().isEmpty()
+              ? complaint(answer)
+              : answer.configFile() + " would be refused: " + answer.reason());
+    }
+    return possible ? ExitCode.OK : ExitCode.FAILED;
   }
 
   /** Prints the answer; the exit status. */
