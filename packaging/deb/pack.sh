@@ -21,6 +21,7 @@ mkdir -p "$tree/DEBIAN" "$tree/usr/lib/systemd/system" "$tree/usr/bin" "$tree/et
   "$tree/usr/share/doc/sluice"
 cp -a "$runtime" "$tree/usr/lib/sluice"
 rm "$tree/usr/lib/sluice/bin/sluice"
+install -m 755 -t "$tree/usr/lib/sluice/bin" "$packaging/systemd/replace-daemon"
 cat >"$tree/usr/bin/sluice" <<'TEXT'
 #!/bin/bash
 # sluice with its own Java runtime.

@@ -7,6 +7,7 @@ Summary: Highly available load balancer: VRRP, health checks, eBPF forwarding
 License: Apache-2.0 AND GPL-2.0-with-classpath-exception
 Requires: bash, ca-certificates, coreutils, systemd, util-linux
 Requires: libc.so.6(GLIBC_%{glibc})(64bit), libelf.so.1()(64bit), libpcre2-8.so.0()(64bit), libz.so.1()(64bit)
+Requires: libstdc++.so.6()(64bit)
 Requires(pre): shadow-utils
 Recommends: kmod, nftables
 AutoReqProv: no
@@ -28,28 +29,16 @@ rm -rf %{buildroot}/DEBIAN
 getent group sluice >/dev/null || groupadd --system sluice
 
 %post
+if [ "$1" = 1 ] && [ -d /run/systemd/system ]; then
+  systemctl daemon-reload || :
+  systemctl preset sluice.service || :
+fi
+
+# Not earlier: until now the files of the old version lie beside the new ones, and the daemon would load both.
+%posttrans
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload || :
-  if [ "$1" = 1 ]; then
-    systemctl preset sluice.service || :
-  elif refusal=$(/usr/bin/sluice reload 2>&1 | grep 'was refused'); then
-    # The new daemon would have to start with a file that the running one does not take.
-    echo "$refusal" >&2
-    echo "sluice: the previous daemon keeps running. Fix this, then run 'systemctl kill -s KILL --kill-who=main sluice; systemctl start sluice'" >&2
-  elif systemctl --quiet is-active sluice.service; then
-    # A fit peer serves meanwhile, however long the start takes.
-    /usr/bin/sluice drain director --until-restart >/dev/null ||
-      echo "sluice: there is no handover, so the daemon is replaced in place" >&2
-    # Killed, not stopped: the new daemon takes over addresses, forwarding and connections.
-    pid=$(systemctl show -p MainPID --value sluice.service)
-    systemctl kill --signal=KILL --kill-who=main sluice.service || :
-    # Until systemd has seen the end, a start finds nothing to do, and waits for nothing.
-    for _ in $(seq 100); do
-      [ "$(systemctl show -p MainPID --value sluice.service)" = "$pid" ] || break
-      sleep 0.1
-    done
-    systemctl start sluice.service || :
-  fi
+  /usr/lib/sluice/bin/replace-daemon || :
 fi
 
 %preun

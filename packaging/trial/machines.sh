@@ -37,7 +37,7 @@ for suite in $debian_a $debian_b; do
   say "fetching Debian $suite, once"
   rm -rf "$debian"
   programs=systemd,systemd-sysv,dbus,iproute2,kmod,nftables,wget
-  # What installs an rpm, for packaging/trial/systems.
+  # What installs an rpm, for the trials of those.
   [ $suite != trixie ] || programs+=,dnf,rpm
   debootstrap --variant=minbase --include=$programs $suite "$debian" \
     >"$base/debootstrap.log" 2>&1 || skip "Debian $suite cannot be fetched: $(tail -1 "$base/debootstrap.log")"
@@ -127,6 +127,23 @@ again() {
   dpkg-deb -R "$package" "$base/tree"
   sed -i "s/^Version:.*/Version: $2/" "$base/tree/DEBIAN/control"
   dpkg-deb --root-owner-group -Zgzip -z1 -b "$base/tree" "$base/$1/root/root/$2.deb" >/dev/null
+}
+
+# system_rpm MACHINE: /root/system.rpm. Debian has no packages of rpm's, so an empty one stands for what sluice's
+# asks of Fedora and RHEL.
+system_rpm() {
+  {
+    printf '%s\n' 'Name: system' 'Version: 1' 'Release: 1' 'Summary: Stands for the system' 'License: none' 'BuildArch: noarch'
+    rpm -qp --requires "$root"/.build/dist/sluice-*.rpm 2>/dev/null | sed '/^rpmlib/d; s/^/Provides: /' | sort -u
+    printf '%s\n' %description Nothing. %files
+  } | rpm_of "$1" system
+}
+
+# rpm_of MACHINE NAME: makes /root/NAME.rpm of the spec on standard input.
+rpm_of() {
+  cat >"$base/$2.spec"
+  rpmbuild -bb --quiet --define "_topdir $base/rpm" --define "_rpmdir $base/$1/root/root" \
+    --define "_rpmfilename $2.rpm" "$base/$2.spec"
 }
 
 traffic() { net "$1" "$JAVA_HOME/bin/java" "$root/packaging/trial/Traffic.java" "${@:2}"; }

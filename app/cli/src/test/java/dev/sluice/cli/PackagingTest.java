@@ -49,7 +49,8 @@ class PackagingTest {
   /** The systemd of RHEL 8 is 239; {@code -P} came with 246. */
   @Test
   void scriptsAskSystemdInAWayThatRhel8Knows() throws IOException {
-    for (String script : List.of("rpm/sluice.spec", "deb/postinst")) {
+    for (String script :
+        List.of("systemd/replace-daemon", "rpm/sluice-compat.spec", "compat/service")) {
       assertThat(Files.readString(PACKAGING.resolve(script)))
           .contains("systemctl show")
           .doesNotContainPattern("systemctl [^\n|;)]*-P\\b");

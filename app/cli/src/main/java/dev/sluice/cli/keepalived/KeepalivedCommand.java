@@ -34,7 +34,7 @@ public final class KeepalivedCommand {
     } catch (GnuOptions.BadLineException e) {
       throw CommandException.usage(
           e.getMessage()
-              + (KeepalivedCompat.isService() ? "; see DAEMON_ARGS in /etc/default/keepalived" : "")
+              + (KeepalivedCompat.isService() ? "; see " + serviceOptions() : "")
               + "; 'sluice help' lists verbs and options");
     }
     return switch (options.action()) {
@@ -55,6 +55,13 @@ public final class KeepalivedCommand {
       case TEST -> test(options, terminal);
       case RUN -> runDaemon(options, terminal, runtime);
     };
+  }
+
+  /** Where the service of sluice-compat has its options: the rpm's place, or the deb's. */
+  private static String serviceOptions() {
+    return Files.exists(Path.of("/etc/sysconfig/keepalived"))
+        ? "KEEPALIVED_OPTIONS in /etc/sysconfig/keepalived"
+        : "DAEMON_ARGS in /etc/default/keepalived";
   }
 
   private static int test(KeepalivedOptions options, Terminal terminal) {

@@ -77,7 +77,7 @@ final class Pair {
       }
       case CRASH -> replaceMaster();
       case UPGRADE -> {
-        // As packaging/deb/postinst does.
+        // As packaging/systemd/replace-daemon does.
         command(master, "reload");
         command(master, "drain", "director", "--until-restart");
         replaceMaster();
