@@ -21,26 +21,39 @@ or restart the service keepalived, go on working, and sluice carries it out.
 %install
 cp -a %{tree}/. %{buildroot}/
 
-# Removing keepalived disables the unit of that name. By then it is ours, and takes sluice.service along.
+# rpm removes keepalived and ipvsadm after it has installed our files, so their scripts act on those.
 %pre
-if [ "$1" = 1 ] && systemctl is-enabled sluice.service keepalived.service 2>/dev/null | grep -qx enabled; then
-  touch /run/sluice-compat.enable || :
+if [ "$1" = 1 ] && [ -d /run/systemd/system ]; then
+  # That of keepalived stops the service, and disables it together with sluice.service.
+  mkdir -p /run/sluice-compat
+  ! systemctl is-enabled sluice.service 2>/dev/null | grep -qx enabled || touch /run/sluice-compat/enable
+  ! systemctl is-enabled keepalived.service 2>/dev/null | grep -qx enabled || touch /run/sluice-compat/enable
+  ! systemctl --quiet is-active keepalived.service || touch /run/sluice-compat/start
+  # That of ipvsadm stops ipvsadm.service, whose 'ipvsadm -C' would clear sluice's services.
+  if systemctl --quiet is-active ipvsadm.service; then
+    mkdir -p /run/systemd/system/ipvsadm.service.d
+    printf '[Service]\nExecStop=\n' >/run/systemd/system/ipvsadm.service.d/sluice-compat.conf
+    systemctl daemon-reload || :
+  fi
 fi
 
 %posttrans
-if [ -e /run/sluice-compat.enable ] || systemctl --quiet is-enabled sluice.service 2>/dev/null; then
+if [ -e /run/sluice-compat/enable ] || systemctl --quiet is-enabled sluice.service 2>/dev/null; then
   systemctl --quiet enable keepalived.service || :
 fi
-rm -f /run/sluice-compat.enable
 if [ -d /run/systemd/system ]; then
+  rm -f /run/systemd/system/ipvsadm.service.d/sluice-compat.conf
   systemctl daemon-reload || :
-  if systemctl --quiet is-active sluice.service; then
+  if ! systemctl --quiet is-active sluice.service; then
+    [ ! -e /run/sluice-compat/start ] || systemctl start keepalived.service || :
+  elif grep -qsF sluice.called=keepalived "/proc/$(systemctl show -p MainPID --value sluice.service)/cmdline"; then
     systemctl start keepalived.service || :
-    # A daemon that lacks the name is replaced, as at an upgrade.
-    grep -qsF sluice.called=keepalived "/proc/$(systemctl show -p MainPID --value sluice.service)/cmdline" ||
-      /usr/lib/sluice/bin/replace-daemon || :
+  else
+    # A daemon that lacks the name is replaced, as at an upgrade. Its start activates keepalived.service.
+    /usr/lib/sluice/bin/replace-daemon || :
   fi
 fi
+rm -rf /run/sluice-compat
 
 %postun
 if [ "$1" = 0 ]; then
