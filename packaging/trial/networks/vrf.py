@@ -1,4 +1,4 @@
-"""VRRP through VRFs: sluice and a second router, which is keepalived where this machine has it.
+"""VRRP through VRFs: sluice and a second router, which is keepalived once tools/keepalived-13 has fetched it.
 
 The VRF red has an instance of each kind. In blue, the source addresses are red's again, but on the VRF device.
 """
@@ -14,7 +14,8 @@ from contextlib import AbstractContextManager
 from director import Director
 from network import inside, ip, wait_for, write
 
-KEEPALIVED = "/usr/sbin/keepalived"
+# That of Debian 12 refuses every instance without an interface.
+KEEPALIVED = os.path.normpath(os.path.join(os.path.dirname(__file__), "../../../.build/keepalived-13/keepalived"))
 NETWORKS = {4: "192.0.2.", 6: "2001:db8::"}
 # The line that places an instance, whether it is unicast, and the interface of its address.
 KINDS = [("vrf red", True, "eth0"), ("vrf blue", True, "eth1"), ("interface eth0", True, "eth0"),
@@ -76,8 +77,14 @@ def held(router: Director) -> set[str]:
 
 def await_vips(router: Director, vips: set[str], other: Director) -> None:
     """The router has these addresses, and the other one the rest."""
+
+    def settled() -> bool:
+        for one in (router, other):
+            assert not one.process or one.process.poll() is None, f"{one.namespace} has ended: {one.log()[-500:]}"
+        return (held(router), held(other)) == (vips, VIPS.keys() - vips)
+
     try:
-        wait_for("one master each", lambda: (held(router), held(other)) == (vips, VIPS.keys() - vips), 300)
+        wait_for("one master each", settled, 300)
     except AssertionError as error:
         state = [f"{one.namespace} has {sorted(held(one))}" for one in (router, other)]
         raise AssertionError("\n".join([str(error), *state, *router.log().splitlines()[-15:]])) from None
@@ -125,6 +132,7 @@ def elections(check: Callable[[str], AbstractContextManager[None]]) -> None:
         ours.ask("reload")
         await_vips(ours, set(), peer)
         peer.end(signal.SIGTERM)
+        peer.process = None
         await_vips(ours, set(VIPS), peer)
     peer.end(signal.SIGTERM)
     ours.end(signal.SIGTERM)

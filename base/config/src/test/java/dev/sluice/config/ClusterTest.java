@@ -66,6 +66,14 @@ final class ClusterTest {
   }
 
   @Test
+  void anInstanceWithAVrfGetsNoInterface() {
+    String text = FILE.replace("#instance", "vrf eth2").replace("10/24", "10/24 dev eth1");
+    assertThat(expansion(text, "192.0.2.12"))
+        .contains("vrf eth2", "unicast_src_ip 192.0.2.12")
+        .doesNotContain("interface eth");
+  }
+
+  @Test
   void theShortFileStandsForTheLongOne() {
     assertThat(load(FILE, "192.0.2.12").diagnostics()).isEmpty();
     assertThat(expansion(FILE, "192.0.2.12"))
