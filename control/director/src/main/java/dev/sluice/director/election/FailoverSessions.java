@@ -36,7 +36,7 @@ public final class FailoverSessions {
   /** A multicast instance as others see it, whatever it is called here. */
   public record Router(String device, int id, boolean ipv6) {}
 
-  private record Neighbour(InetAddress address, @Nullable String device) {}
+  private record Neighbour(InetAddress address, @Nullable String device, @Nullable String vrf) {}
 
   /** The masters that the instances in BACKUP follow. */
   public static Map<Router, InetAddress> masters(VrrpStatus status) {
@@ -81,7 +81,8 @@ public final class FailoverSessions {
     for (VrrpInstance instance : configuration.vrrpInstances()) {
       String device = instance.interfaceName();
       for (InetAddress neighbour : neighbours(instance, masters)) {
-        if (!configured.contains(neighbour) && known.add(new Neighbour(neighbour, device))) {
+        if (!configured.contains(neighbour)
+            && known.add(new Neighbour(neighbour, device, instance.link().vrf()))) {
           sessions.add(session(instance, neighbour));
         }
       }
@@ -111,7 +112,7 @@ public final class FailoverSessions {
     InetAddress source = instance.unicast() ? way.unicastSource() : way.multicastSource();
     return BfdSettings.of(
         instance.name() + "/" + Addresses.text(neighbour),
-        new Ends(neighbour, source, instance.interfaceName(), null, false),
+        new Ends(neighbour, source, instance.interfaceName(), instance.link().vrf(), false),
         PACE);
   }
 }

@@ -11,6 +11,7 @@ import dev.sluice.vrrp.VrrpStatus.Instance;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -60,7 +61,8 @@ record Group(List<Instance> members) {
     return candidates.stream()
         .filter(is -> is.interfaceName().equals(was.interfaceName()))
         .filter(is -> !Collections.disjoint(is.addresses(), was.addresses()))
-        .findFirst()
+        // Those of two VRFs may differ only by name.
+        .min(Comparator.comparing(is -> !is.name().equals(was.name())))
         .or(() -> candidates.stream().filter(is -> is.name().equals(was.name())).findFirst());
   }
 

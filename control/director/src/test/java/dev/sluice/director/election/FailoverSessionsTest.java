@@ -59,6 +59,19 @@ class FailoverSessionsTest {
   }
 
   @Test
+  void eachVrfHasItsOwn() {
+    String lines = "fast_failover on\nunicast_src_ip 192.0.2.1\nunicast_peer {\n192.0.2.2\n}";
+    BfdDesired desired =
+        of(
+            configuration(
+                instance("a", 1, lines).replace("interface eth0", "vrf red"),
+                instance("b", 2, lines).replace("interface eth0", "vrf blue")));
+    assertThat(desired.sessions())
+        .extracting(one -> one.ends().vrf())
+        .containsExactly("red", "blue");
+  }
+
+  @Test
   void withMulticastTheMasterIsCalledAndCallersAreAnswered() {
     Configuration configuration = configuration(instance("web", 1, "fast_failover on"));
     BfdDesired desired = of(configuration);

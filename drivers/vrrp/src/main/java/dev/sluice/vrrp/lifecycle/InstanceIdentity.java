@@ -112,7 +112,8 @@ public final class InstanceIdentity {
 
   /** Whether two instances, though not the same, have an address in common on one interface. */
   public static boolean shareAddress(VrrpInstance one, VrrpInstance other) {
-    if (!Objects.equals(one.interfaceName(), other.interfaceName())) {
+    if (!Objects.equals(one.interfaceName(), other.interfaceName())
+        || !Objects.equals(one.link().vrf(), other.link().vrf())) {
       return false;
     }
     Set<InetAddress> addresses = new HashSet<>();

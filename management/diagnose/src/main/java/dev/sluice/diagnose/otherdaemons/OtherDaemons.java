@@ -134,7 +134,8 @@ public final class OtherDaemons {
     for (VrrpInstance a : theirs.vrrpInstances()) {
       for (VrrpInstance b : ours.vrrpInstances()) {
         if (a.virtualRouterId() == b.virtualRouterId()
-            && Objects.equals(a.interfaceName(), b.interfaceName())) {
+            && Objects.equals(a.interfaceName(), b.interfaceName())
+            && Objects.equals(a.link().vrf(), b.link().vrf())) {
           shared.add("VRID " + a.virtualRouterId() + " on " + a.interfaceName());
         }
       }
