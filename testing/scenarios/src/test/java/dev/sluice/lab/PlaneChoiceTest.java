@@ -82,6 +82,9 @@ class PlaneChoiceTest {
     Director director = Director.sluice(host, Requirements.launcher(), denying).start();
     var problems = new LiveProblems(director);
     var _ = problems.awaitRaised(ProblemCode.PLANE_FAILED, "has allow or deny");
+    director.configure(file.replace("lb_algo rr", "lb_algo maglev"));
+    var _ = director.verb("reload");
+    var _ = problems.awaitRaised(ProblemCode.PLANE_FAILED, "has lb_algo maglev");
     assertThat(host.exec("ipvsadm", "-Sn")).isEmpty();
     assertThat(director.verb("doctor").out()).containsPattern("fail +bpf +" + REFUSED);
 

@@ -25,9 +25,6 @@ public record PlaneCheck(
     @Nullable Finding finding,
     @Nullable Finding programs,
     List<StatusReport.Interface> interfaces) {
-  /** XDP, of which nothing is said. */
-  static final PlaneCheck XDP = new PlaneCheck(false, null, null, List.of());
-
   private static final Finding LOADED = Finding.ok("bpf", "the kernel loads the eBPF programs");
 
   /**
@@ -54,9 +51,16 @@ public record PlaneCheck(
     LoadResult file = subject == null ? null : subject.loaded();
     PlaneWish wish = file == null ? PlaneWish.AUTO : file.configuration().global().lvs().lvsPlane();
     // An ordinary user may use neither plane, which says nothing of the machine.
-    if ((file != null && !file.configuration().hasServices())
-        || (wish == PlaneWish.AUTO && Capabilities.lacks(Capability.NET_ADMIN))) {
-      return XDP;
+    if (wish == PlaneWish.AUTO && Capabilities.lacks(Capability.NET_ADMIN)) {
+      return new PlaneCheck(
+          false,
+          null,
+          Finding.warn("bpf", "the eBPF programs were not tried", "run as root"),
+          List.of());
+    }
+    if (file != null && !file.configuration().hasServices()) {
+      String untried = "not tried, as the file has no service to forward";
+      return new PlaneCheck(false, null, Finding.ok("bpf", untried), List.of());
     }
     PlaneForecast next = PlaneForecast.of(runtime, file);
     return of(next, next.decision().ipvs() ? PlaneDecision.ipvsLack().orElse(null) : null);

@@ -321,7 +321,11 @@ class DoctorTest {
   @Test
   void thisMachineCanBeProbed() {
     try (var kernel = new LiveKernel()) {
-      assertThat(Doctor.examine(HostProbe.probe(kernel, null), List.of(), PlaneCheck.XDP))
+      assertThat(
+              Doctor.examine(
+                  HostProbe.probe(kernel, null),
+                  List.of(),
+                  new PlaneCheck(false, null, null, List.of())))
           .anyMatch(f -> f.subject().equals("kernel"));
     }
   }

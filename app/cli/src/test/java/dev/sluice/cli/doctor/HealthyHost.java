@@ -57,7 +57,7 @@ final class HealthyHost implements Kernel {
           Link.of(2).name("eth0").build(),
           Link.of(3).name("eth1").build());
   final List<InterfaceAddress> addresses = new ArrayList<>();
-  PlaneCheck plane = PlaneCheck.XDP;
+  PlaneCheck plane = new PlaneCheck(false, null, null, List.of());
   Ipv6DefaultRoutes defaultRoutes = new Ipv6DefaultRoutes(true, List.of());
   List<Router> routers = List.of();
   List<IpvsService> ipvs = List.of();

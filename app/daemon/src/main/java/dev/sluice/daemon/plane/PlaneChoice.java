@@ -86,7 +86,7 @@ public final class PlaneChoice implements PlaneFactory {
 
   /** A file with the complaints that hold for the plane by which it would run. */
   public LoadResult judged(LoadResult loaded) {
-    if (option != RunOptions.PlaneKind.NONE && loaded.configuration().hasServices()) {
+    if (option != RunOptions.PlaneKind.NONE && last() == Kind.IPVS) {
       var _ = fresh(loaded.configuration()); // may take seconds, which the core thread has not
     }
     return !loaded.onIpvs().isEmpty() && isIpvs(loaded.configuration()) ? loaded.forIpvs() : loaded;
@@ -118,9 +118,13 @@ public final class PlaneChoice implements PlaneFactory {
   }
 
   private PlaneDecision.Machine machine(Configuration by) {
+    return PlaneDecision.Machine.here(last(), xdp::hasRemains, () -> refuses(by));
+  }
+
+  /** The kind that forwards, or did last; null: unknown. */
+  private @Nullable Kind last() {
     PlaneDecision running = settled;
-    return PlaneDecision.Machine.here(
-        running == null ? before : running.kind(), xdp::hasRemains, () -> refuses(by));
+    return running == null ? before : running.kind();
   }
 
   private boolean refuses(Configuration by) {

@@ -351,7 +351,7 @@ public final class Reloader {
             read.diagnostics(),
             read.verdict(),
             read.positions(),
-            List.of(),
+            read.onIpvs(),
             read.text());
     ConfigurationLog.write(loaded, running.loaded, name);
     Diagnosis refusal = preview.refusalNow(loaded, running, force, rival, onTrial);
