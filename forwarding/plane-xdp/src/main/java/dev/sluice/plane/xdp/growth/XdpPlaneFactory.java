@@ -52,7 +52,7 @@ public final class XdpPlaneFactory implements PlaneFactory {
 
   /** Whether {@link #open} has failed because this kernel does not take the programs. */
   public static boolean isRefusal(PlaneException failure) {
-    return StartRefusal.isOfPrograms(failure.getCause());
+    return StartRefusal.isOfPrograms(failure.getCause()) && lacking().isEmpty();
   }
 
   /**
@@ -60,7 +60,7 @@ public final class XdpPlaneFactory implements PlaneFactory {
    * seconds.
    *
    * @return false: this kernel refuses them
-   * @throws PlaneException when the attempt shows nothing, for lack of memory, rights or libbpf
+   * @throws PlaneException when the attempt shows nothing, for lack of memory or libbpf
    */
   public boolean tryPrograms(PlaneSpec spec) {
     Sizing sizing = Sizing.of(PlaneSpec.NONE);

@@ -15,9 +15,12 @@ public final class StartRefusal {
   private static final int ENFILE = 23;
   private static final int EMFILE = 24;
 
-  /** Shortages, missing rights and signals, which say nothing about the programs. */
+  /**
+   * Shortages and signals. EPERM stays: a kernel before 5.11 answers it even to root, where the
+   * tables exceed the limit of locked memory.
+   */
   private static final Set<Integer> PASSING =
-      Set.of(ENFILE, EMFILE, Errno.ENOMEM, Errno.EPERM, Errno.EAGAIN, Errno.EINTR);
+      Set.of(ENFILE, EMFILE, Errno.ENOMEM, Errno.EAGAIN, Errno.EINTR);
 
   private StartRefusal() {}
 
