@@ -78,6 +78,9 @@ class RoutingKeywordsTest {
 
   @Test
   void mistakesAreReported() {
+    assertThat(load(instance("A", "vrf red").replace("10.0.0.2", "")).diagnostics())
+        .extracting(Diagnostic::message)
+        .anyMatch(text -> text.contains("vrf needs unicast_src_ip and unicast_peer"));
     assertThat(codes(load(instance("A", "vrf pink")))).contains("interfaces-missing");
     assertThat(codes(load(instance("A", "vrf lo")))).containsExactly("loopback");
     assertThat(codes(load(instance("A", "vrf red\nvrf blue")))).containsExactly("duplicate");

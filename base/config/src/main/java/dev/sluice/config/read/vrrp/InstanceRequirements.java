@@ -20,6 +20,17 @@ final class InstanceRequirements {
 
   /** Whether the instance can run; what it lacks is reported. */
   boolean met(InstanceBuilder b, boolean strict, boolean ipv6, int version) {
+    if (b.has(InstanceKeywords.VRF)
+        && !b.has(INTERFACE)
+        && (b.peers.isEmpty() || !b.has(UNICAST_SRC_IP))) {
+      diagnostics.refused(
+          b.lineAt(InstanceKeywords.VRF),
+          "no-interface",
+          "vrf needs unicast_src_ip and unicast_peer",
+          "the daemon does not start",
+          "add them, or replace vrf with 'interface NAME', a member of the VRF");
+      return false;
+    }
     if (!b.has(INTERFACE) && !b.has(UNICAST_SRC_IP)) {
       diagnostics.refused(
           b.at,
