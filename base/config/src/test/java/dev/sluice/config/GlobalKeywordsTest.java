@@ -23,6 +23,21 @@ class GlobalKeywordsTest {
   }
 
   @Test
+  void anotherNamespaceForIpvsIsAWarning() {
+    assertThat(warnings("net_namespace_ipvs blue\n")).containsExactly("ipvs-namespace");
+    assertThat(warnings("net_namespace red\nnet_namespace_ipvs\n"))
+        .containsExactly("ipvs-namespace");
+    assertThat(warnings("net_namespace red\nnet_namespace_ipvs red\n")).isEmpty();
+  }
+
+  private static List<String> warnings(String file) {
+    return ConfigLoader.parse("x", file, new FakeEnvironment()).diagnostics().stream()
+        .filter(d -> d.severity() == Diagnostic.Severity.WARNING)
+        .map(Diagnostic::code)
+        .toList();
+  }
+
+  @Test
   void eachKeywordWithoutEffectIsNamedOnceAndIsNoFault() {
     LoadResult loaded = load("checker_priority 1\nchecker_priority 2\nprocess_names\nlvs_flush");
     assertThat(loaded.diagnostics())

@@ -125,7 +125,7 @@ record NewCluster(
   private String firewall() {
     List<String> addresses = directors.stream().map(d -> Addresses.text(d.address)).toList();
     return """
-       nftables, in the input chain of /etc/nftables.conf:
+       nftables, in the input chain of /etc/nftables.conf (RHEL: /etc/sysconfig/nftables.conf):
          %1$s saddr { %2$s } meta l4proto 112 accept
          %1$s saddr { %2$s } tcp dport { 22, 8849 } accept
          %1$s saddr { %2$s } udp dport 8849 accept

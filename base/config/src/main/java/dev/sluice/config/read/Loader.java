@@ -106,6 +106,7 @@ public final class Loader {
     List<FloatingAddress> floating =
         FloatingBuilder.build(config.floating, instances, scripts, context);
     scripts.judge();
+    DaemonKeywords.lint(config, context.diagnostics());
     Configuration configuration =
         new Configuration(
             global,

@@ -302,7 +302,7 @@ public final class Parser {
             surplus.at(),
             "extra-words",
             "'" + row.name() + "' does not accept '" + surplus.text() + "'",
-            "it is ignored",
+            "the line applies without that word",
             type.escaped()
                 ? row.name() + " \"" + String.join(" ", texts(words.subList(1, words.size()))) + '"'
                 : type.syntax().isEmpty() ? "" : row.name() + " " + type.syntax());

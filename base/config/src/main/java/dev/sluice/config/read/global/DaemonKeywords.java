@@ -8,6 +8,7 @@ import dev.sluice.config.table.Block;
 import dev.sluice.config.table.Setting;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.table.Values;
+import dev.sluice.config.text.Diagnostics;
 import dev.sluice.config.text.Word;
 import java.time.Duration;
 import java.util.Set;
@@ -70,6 +71,19 @@ public final class DaemonKeywords {
   public static final ProcessSettings EMPTY = build(new Values(null));
 
   private DaemonKeywords() {}
+
+  /** Warns if keepalived would forward in another namespace than sluice. */
+  public static void lint(Values root, Diagnostics diagnostics) {
+    if (root.has(NET_NAMESPACE_IPVS)
+        && !root.get(NET_NAMESPACE_IPVS).equals(root.get(NET_NAMESPACE, ""))) {
+      diagnostics.lint(
+          root.lineAt(NET_NAMESPACE_IPVS),
+          "ipvs-namespace",
+          "net_namespace_ipvs names another namespace than the daemon's",
+          "clients that arrive there are not served",
+          "run a second daemon with the virtual servers in that namespace");
+    }
+  }
 
   public static ProcessSettings build(Values root) {
     return new ProcessSettings(
