@@ -66,7 +66,7 @@ static __always_inline __u64 debt_of(__u64 entry, __u64 now, __u64 most)
 	return debt <= most ? debt : 0;
 }
 
-/* Takes a token of the client, who gets `limit` a second and can save as many; 0: it has none. */
+/* Takes a token from the client's bucket, whose rate per second and burst are `limit`; 0: the bucket is empty. */
 __noinline int take_client_token(struct flow *flow, __u32 limit)
 {
 	struct bucket_set *set;
