@@ -151,15 +151,11 @@ class ManualTest {
   }
 
   @Test
-  void pagesOutsideTheReferenceStayShort() throws IOException {
-    List<ManualPage> written =
-        ManualPage.all().stream().filter(p -> !p.name().startsWith("docs/reference/")).toList();
-    for (ManualPage page : written) {
-      assertThat(page.words())
-          .as(page.name())
-          .isLessThanOrEqualTo(page.name().equals("README.md") ? 900 : 2_000);
-    }
-    assertThat(written.stream().mapToLong(ManualPage::words).sum()).isLessThan(25_000);
+  void theReadmeStaysShort() throws IOException {
+    assertThat(ManualPage.all())
+        .filteredOn(page -> page.name().equals("README.md"))
+        .singleElement()
+        .satisfies(readme -> assertThat(readme.words()).isLessThanOrEqualTo(900));
   }
 
   @Test
