@@ -2,6 +2,7 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.linux.KernelVersion;
 import dev.sluice.linux.bpf.BpfProgram.ProgramInfo;
 import dev.sluice.plane.xdp.maps.Machine;
 import dev.sluice.plane.xdp.maps.Programs.Part;
@@ -16,6 +17,15 @@ class VerifierTest {
   /** Steps after which the kernel refuses a program ({@code BPF_COMPLEXITY_LIMIT_INSNS}). */
   private static final int LIMIT = 1_000_000;
 
+  /** A quarter of the limit is left for kernels that nobody has measured. */
+  private static final int BUDGET = LIMIT / 4 * 3;
+
+  /**
+   * Debian 12's kernel takes five times the steps of a recent one: for {@code sluice_tc4}, 544,368
+   * on Linux 6.1 and 107,250 on 7.3. The kernels in between are given the whole budget.
+   */
+  private static final int MAX_STEPS = KernelVersion.current().atLeast(7, 0) ? BUDGET / 5 : BUDGET;
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void otherKernelsHaveRoomToVerifyEachProgram(boolean wholeTables) {
@@ -29,7 +39,6 @@ class VerifierTest {
     verify(wholeTables, Rig.otherMachine());
   }
 
-  /** Each kernel takes another number of steps, so half of them are for those that take more. */
   private static void verify(boolean wholeTables, Machine machine) {
     // With the tables for which other tests load most of the programs.
     try (Rig rig = Rig.open(Rig.options().withFullNat(wholeTables), wholeTables, machine)) {
@@ -40,7 +49,7 @@ class VerifierTest {
           .contains("sluice_xdp4", "sluice_tc4", "sluice_send", "sluice_move", "sluice_which4");
       assertThat(rig.plane.programs())
           .allSatisfy(program ->
-              assertThat(program.verifiedInstructions()).as(program.name()).isLessThan(LIMIT / 2));
+              assertThat(program.verifiedInstructions()).as(program.name()).isLessThan(MAX_STEPS));
     }
   }
 }
