@@ -153,6 +153,22 @@ class FtpTest {
   }
 
   @Test
+  void aLoginThatLosesAHandshakePacketInADrainKeepsItsDataConnections() {
+    with(
+        List.of(DR, NAT, FULLNAT),
+        r -> {
+          r.serve(1);
+          assertThat(r.serverOf(syn(1, 1000, 21))).isEqualTo(1);
+          r.serve(2);
+          r.lose(1, Lost.DRAINED);
+          r.pass(1);
+          r.tick();
+          int login = connect(r, 1, 1000, 21);
+          assertThat(connect(r, 1, 1001, 30_000)).isEqualTo(login);
+        });
+  }
+
+  @Test
   void aDrainedServerThatMayBeOffKeepsOnlyItsConnections() {
     with(
         List.of(DR),

@@ -53,10 +53,10 @@ public final class FtpSessions {
     }
     Set<Client> connected = new HashSet<>();
     List<Template> templates = new ArrayList<>();
-    // In this order, so that a connection is not missed while it is promoted. Handshakes that stay
-    // unanswered must not tie a client to a server that has been switched off.
-    read(embryonic, maps.embryos, drained, connected, templates, now - second / 2);
-    read(main, maps.connections, drained, connected, templates, now - second / 2);
+    // In this order, so that a connection is not missed while it is promoted. A handshake counts,
+    // too: its repeated SYN stays with the drained server, so the data connections must go there.
+    read(embryonic, maps.embryos, drained, connected, templates);
+    read(main, maps.connections, drained, connected, templates);
     for (Template t : templates) {
       // A time just after ours may be that of a new login; a prolonged template's is far ahead.
       boolean justUsed = t.seen - now > 0 && t.seen - now < second;
@@ -83,8 +83,7 @@ public final class FtpSessions {
       MemorySegment entries,
       BitSet drained,
       Set<Client> connected,
-      List<Template> templates,
-      int handshakesFrom) {
+      List<Template> templates) {
     AddressBytes.Secrets secrets = AddressBytes.Secrets.of(maps.config);
     for (long at = 0, end = table.bytesInUse(); at < end; at += Layout.Conn.SIZE) {
       long key = entries.get(JAVA_LONG, at + Layout.Conn.KEY);
@@ -97,7 +96,7 @@ public final class FtpSessions {
       ConnectionState state = ConnectionTable.stateOf(meta);
       if (state.template()) {
         templates.add(new Template(new Client(key, real), at, seen));
-      } else if (state.active() && (!state.begins() || seen - handshakesFrom > 0)) {
+      } else if (state.active()) {
         connected.add(new Client(table.clientOfConnection(at, key, secrets), real));
       }
     }
