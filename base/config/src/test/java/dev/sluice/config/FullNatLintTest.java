@@ -141,4 +141,21 @@ final class FullNatLintTest {
         });
     assertThat(read(machine, global + pair + service("FNAT", "TCP", ""))).isEmpty();
   }
+
+  @Test
+  void aVipThatTheServersHaveForDirectRoutingIsNoLocalAddress() {
+    String sync = "connection_sync {\n key /k\n peer 192.0.2.2\n}\n";
+    String direct = service("DR", "UDP", "");
+    String oneVip = sync + PAIR.formatted("", "198.51.100.1/24 dev eth1");
+    String twoVips = sync + PAIR.formatted("", "198.51.100.1/24 dev eth1\n 10.0.0.6/24 dev eth1");
+    String fullNat = service("FNAT", "TCP", "");
+    assertThat(codes(oneVip + fullNat)).doesNotContain("local-address-stays");
+    assertThat(codes(oneVip + direct + fullNat)).contains("local-address-stays");
+    assertThat(codes(twoVips + direct + fullNat)).doesNotContain("local-address-stays");
+    assertThat(codes(oneVip + direct.replace("10.0.0.1", "10.0.0.2") + fullNat))
+        .as("the two services have different servers")
+        .doesNotContain("local-address-stays");
+    assertThat(codes(twoVips + direct + service("FNAT", "TCP", "local_address 198.51.100.1")))
+        .contains("local-address-on-server");
+  }
 }

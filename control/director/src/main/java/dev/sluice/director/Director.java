@@ -299,7 +299,7 @@ public final class Director {
   private void resolveServices(Moment now) {
     ServiceSources sources = parts.sources();
     if (parts.changes().resolve(now)) {
-      parts.addresses().configure(sources.plan().owners(), sources.addresses());
+      parts.addresses().configure(sources.plan(), sources.addresses());
       // A cluster's first Service shall not wait for the plane.
       parts.loader().need(sources.cluster().isConfigured() || !sources.isEmpty(), now);
       parts.services().planChanged(reloaded);

@@ -156,7 +156,7 @@ final class SimulatedDirector {
       step(
           service.key(),
           known
-              ? new PoolInput.Reconfigured(service, false, true, Set.of())
+              ? new PoolInput.Reconfigured(service, false, true, Set.of(), false)
               : new PoolInput.Started(false));
     }
     for (VirtualServer.Key key : List.copyOf(pools.keySet())) {

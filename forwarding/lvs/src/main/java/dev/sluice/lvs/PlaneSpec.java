@@ -1,9 +1,11 @@
 package dev.sluice.lvs;
 
 import dev.sluice.config.model.service.LvsSetting;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.scheduler.SlotTable;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Set;
 
 /**
  * The plane's part of a configuration, whatever kind of plane it is.
@@ -49,8 +51,14 @@ public record PlaneSpec(
         .isPresent();
   }
 
-  /** An address of a VRRP instance, and the device that has it. */
-  public record VirtualAddress(String device, InetAddress address) {}
+  /**
+   * An address of a VRRP instance, and the device that has it.
+   *
+   * @param unusableFor the services whose servers have the address too, so that full NAT must not
+   *     send from it
+   */
+  public record VirtualAddress(
+      String device, InetAddress address, Set<VirtualServer.Key> unusableFor) {}
 
   /**
    * Slots that a schedule takes at most: weights make it longer than the list of servers, and hash

@@ -156,7 +156,7 @@ final class WhyServiceText {
     return switch (s.serving()) {
       case STANDBY, ELSEWHERE ->
           "  this director does not serve it: the VRRP instance with "
-              + s.vip()
+              + (s.vip().startsWith("fwmark") ? "its addresses" : s.vip())
               + " is not MASTER here\n";
       case WITHDRAWN ->
           "  no client comes here: the address is not announced; sluice why vip " + s.vip() + "\n";

@@ -7,7 +7,11 @@ import dev.sluice.api.OpenEnum;
  * why} all use this.
  */
 public enum Serving implements OpenEnum {
-  /** The service is found by firewall mark, whatever the address. */
+  /**
+   * The service is found by firewall mark, and its clients may come here. If its {@code match}
+   * lines name only addresses of which another director is master, it is {@link #STANDBY} or {@link
+   * #ELSEWHERE}.
+   */
   BY_MARK(true, true),
   /** A VRRP instance with the address is MASTER here. */
   MASTER(true, true),

@@ -17,6 +17,7 @@ import dev.sluice.config.model.track.TrackerDefs;
 import dev.sluice.config.model.vrrp.GarpGroup;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -121,6 +122,25 @@ public record Configuration(
   public boolean announces(InetAddress address) {
     return announce != null
         && announce.addresses().stream().anyMatch(a -> a.address().equals(address));
+  }
+
+  /**
+   * The keys of a service that a mark or a group selects; the first one is that of its pool. The
+   * list is empty if the group does not exist.
+   */
+  public List<VirtualServer.Key> keysOf(SelectedService selected) {
+    VirtualServer service = selected.service();
+    if (!(selected.selector() instanceof SelectedService.Selector.Group(String name))) {
+      return List.of(service.key());
+    }
+    boolean ipv6 =
+        !service.realServers().isEmpty()
+            && service.realServers().getFirst().address() instanceof Inet6Address;
+    return lvs.groups().stream()
+        .filter(group -> group.name().equals(name))
+        .findFirst()
+        .map(group -> group.keys(service.protocol(), ipv6 ? 6 : 4))
+        .orElse(List.of());
   }
 
   /** Whether it has a virtual server of any kind, or a cluster that brings some. */

@@ -5,6 +5,8 @@ import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.AddressOwners;
 import dev.sluice.director.plan.HostAddresses;
+import dev.sluice.director.plan.MarkRules;
+import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.lvs.ServiceTable;
@@ -27,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 public final class AddressTable {
   private final Outbox out;
   private AddressOwners owners = AddressOwners.NONE;
+  private List<ServiceTable.MarkRule> rules = List.of();
 
   /** Those of services. */
   private Set<InetAddress> virtual = Set.of();
@@ -46,8 +49,10 @@ public final class AddressTable {
     this.out = out;
   }
 
-  /** Takes the owners of the running configuration, and the addresses of all services. */
-  public void configure(AddressOwners nextOwners, Set<InetAddress> ofServices) {
+  /** Takes the owners and {@code match} lines of a plan, and the addresses of all services. */
+  public void configure(ServicePlan plan, Set<InetAddress> ofServices) {
+    AddressOwners nextOwners = plan.owners();
+    rules = plan.rules();
     if (nextOwners.equals(owners) && ofServices.equals(virtual)) {
       return;
     }
@@ -140,7 +145,26 @@ public final class AddressTable {
 
   /** Whether a service's address is served here, and why. */
   public Serving serving(VirtualServer.Key service) {
-    return service.mark() != 0 ? Serving.BY_MARK : serving(service.address());
+    return service.mark() != 0 ? servingByMark(service) : serving(service.address());
+  }
+
+  /** A service by firewall mark is another director's if all of its addresses are. */
+  private Serving servingByMark(VirtualServer.Key service) {
+    List<Serving> states = of(service).stream().map(this::serving).toList();
+    if (states.isEmpty()
+        || !states.stream().allMatch(s -> s == Serving.STANDBY || s == Serving.ELSEWHERE)) {
+      return Serving.BY_MARK;
+    }
+    // The plane cannot ask the routing for such a service. So only an address that this machine
+    // has as a server takes the service out of the plane, and a virtual MAC does not.
+    HostAddresses known = host;
+    boolean isServer = known != null && !Collections.disjoint(known.local(), of(service));
+    return isServer && states.contains(Serving.ELSEWHERE) ? Serving.ELSEWHERE : Serving.STANDBY;
+  }
+
+  /** The addresses to which a service's clients connect: see {@link MarkRules#addressesOf}. */
+  public Set<InetAddress> of(VirtualServer.Key service) {
+    return MarkRules.addressesOf(rules, service);
   }
 
   private Serving serving(InetAddress address) {
@@ -254,6 +278,7 @@ public final class AddressTable {
     HostAddresses known = host;
     InetAddress address = service.key().address();
     return known != null
+        && service.key().mark() == 0
         && !address.isLinkLocalAddress()
         && !known.local().contains(address)
         && !known.nowhere().contains(address)

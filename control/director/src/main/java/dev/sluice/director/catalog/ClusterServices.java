@@ -113,6 +113,7 @@ public final class ClusterServices {
         owners,
         plan.scripts(),
         plan.announceInitial(),
+        plan.inCluster(),
         plan.plane());
   }
 

@@ -86,7 +86,7 @@ public final class ServiceCatalog {
       added.removeAll(brought);
     }
     return new PoolInput.Reconfigured(
-        next, plan.announceInitial(), !addresses.suspendsChecks(next), added);
+        next, plan.announceInitial(), !addresses.suspendsChecks(next), added, plan.inCluster());
   }
 
   private static Set<RealKey> servers(@Nullable VirtualServer service) {

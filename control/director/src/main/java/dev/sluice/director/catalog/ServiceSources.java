@@ -163,7 +163,7 @@ public final class ServiceSources {
     return plan.pools().isEmpty() && manual.isEmpty();
   }
 
-  /** The addresses of all services; a firewall mark has none. */
+  /** The addresses of all services: see {@link ServicePlan#addresses}. */
   public Set<InetAddress> addresses() {
     if (plan.changedSince(addressed) != null) {
       addressed = plan;

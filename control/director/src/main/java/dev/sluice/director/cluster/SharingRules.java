@@ -9,6 +9,7 @@ import dev.sluice.director.port.Outbox;
 import dev.sluice.director.port.ResetHold;
 import dev.sluice.director.port.Sharing;
 import java.net.InetAddress;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -88,7 +89,8 @@ public final class SharingRules {
             if (addresses.isElsewhere(key)) {
               away.add(key);
               boolean leaving =
-                  contest.lost().contains(key.address()) || (changing && !elsewhere.contains(key));
+                  !Collections.disjoint(contest.lost(), addresses.of(key))
+                      || (changing && !elsewhere.contains(key));
               if (!leaving) {
                 now.add(key);
               }

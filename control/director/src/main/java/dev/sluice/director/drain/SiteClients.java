@@ -104,9 +104,9 @@ public final class SiteClients {
     for (Plane.ServiceCounters service : read.services()) {
       packets += service.counters().inPackets();
       if (!addresses.isElsewhere(service.key())
-          && service.key().mark() == 0
           && service.key().protocol() != Protocol.UDP
-          && !addresses.owners().announced().contains(service.key().address())) {
+          && addresses.of(service.key()).stream()
+              .anyMatch(vip -> !addresses.owners().announced().contains(vip))) {
         // Those of an announced address go on through another site, and leave their entries here.
         connections += service.reals().stream().mapToInt(Plane.RealCounters::active).sum();
       }

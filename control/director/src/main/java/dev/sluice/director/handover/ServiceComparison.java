@@ -54,7 +54,7 @@ final class ServiceComparison {
   }
 
   private @Nullable Difference loss() {
-    if (here.key().mark() == 0 && successor.election().lacking().contains(here.key().address())) {
+    if (names.addressesOf(here.key()).stream().anyMatch(successor.election().lacking()::contains)) {
       Difference loss = loss(Kind.SERVICE, "lacks the address of %s in virtual_ipaddress", "");
       return new Difference(loss.kind(), loss.text(), "; add it and reload");
     }

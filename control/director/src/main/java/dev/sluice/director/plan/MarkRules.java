@@ -1,13 +1,20 @@
 package dev.sluice.director.plan;
 
 import dev.sluice.config.model.service.MarkMatch;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.Ports;
 import dev.sluice.lvs.ServiceTable.Prefix;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Converts the configuration's {@code match} lines to a plane's rules. */
-final class MarkRules {
+/** Converts the {@code match} lines to a plane's rules, and finds the addresses that they name. */
+public final class MarkRules {
   private MarkRules() {}
 
   static MarkRule of(long mark, int ipVersion, MarkMatch m) {
@@ -20,6 +27,44 @@ final class MarkRules {
         m.protocol(),
         new Ports(m.firstSourcePort(), m.lastSourcePort()),
         new Ports(m.firstPort(), m.lastPort()));
+  }
+
+  /** Whether packets to this address can match a rule of a service by firewall mark. */
+  public static boolean match(
+      List<MarkRule> rules, VirtualServer.Key service, InetAddress address) {
+    return rules.stream().anyMatch(rule -> belongsTo(rule, service) && matches(rule, address));
+  }
+
+  static boolean matches(MarkRule rule, InetAddress address) {
+    Prefix destination = rule.destination();
+    return (rule.ipVersion() == 6) == (address instanceof Inet6Address)
+        && (destination == null || destination.contains(address));
+  }
+
+  /**
+   * The addresses to which a service's clients connect. A service by firewall mark has them only if
+   * each of its rules names a single destination. Otherwise the set is empty, because its clients
+   * may also come to addresses that the configuration does not list.
+   */
+  public static Set<InetAddress> addressesOf(List<MarkRule> rules, VirtualServer.Key service) {
+    if (service.mark() == 0) {
+      return Set.of(service.address());
+    }
+    Set<InetAddress> all = new LinkedHashSet<>();
+    for (MarkRule rule : rules) {
+      if (belongsTo(rule, service)) {
+        Prefix destination = rule.destination();
+        if (destination == null || destination.bits() != Addresses.width(destination.address())) {
+          return Set.of();
+        }
+        all.add(destination.address());
+      }
+    }
+    return all;
+  }
+
+  private static boolean belongsTo(MarkRule rule, VirtualServer.Key service) {
+    return rule.mark() == service.mark() && (rule.ipVersion() == 6) == service.ipv6();
   }
 
   private static @Nullable Prefix prefix(MarkMatch.@Nullable Net net) {

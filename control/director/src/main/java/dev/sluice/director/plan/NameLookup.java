@@ -149,6 +149,11 @@ public final class NameLookup {
         .toList();
   }
 
+  /** The addresses to which a service's clients connect: see {@link MarkRules#addressesOf}. */
+  public Set<InetAddress> addressesOf(VirtualServer.Key service) {
+    return MarkRules.addressesOf(plan.rules(), service);
+  }
+
   /**
    * The one address of the services and servers with this name.
    *
@@ -157,7 +162,7 @@ public final class NameLookup {
   public InetAddress address(String name) {
     List<InetAddress> found =
         Stream.concat(
-                services(name).stream().filter(s -> s.mark() == 0).map(VirtualServer.Key::address),
+                services(name).stream().flatMap(service -> addressesOf(service).stream()),
                 plan.pools().values().stream()
                     .flatMap(pool -> pool.realServers().stream())
                     .filter(real -> name.equals(real.name()))

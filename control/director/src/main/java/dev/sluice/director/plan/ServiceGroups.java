@@ -5,12 +5,10 @@ import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.SelectedService;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.config.model.service.VirtualServerGroup;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
-import java.net.Inet6Address;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -63,18 +61,9 @@ public final class ServiceGroups {
 
   /** The services that a group's entries stand for; none where it is no group that exists. */
   public static List<VirtualServer.Key> members(Configuration in, SelectedService service) {
-    if (service.selector() instanceof SelectedService.Selector.Group(String name)) {
-      VirtualServer vs = service.service();
-      boolean ipv6 =
-          !vs.realServers().isEmpty()
-              && vs.realServers().getFirst().address() instanceof Inet6Address;
-      for (VirtualServerGroup g : in.lvs().groups()) {
-        if (g.name().equals(name)) {
-          return g.keys(vs.protocol(), ipv6 ? 6 : 4);
-        }
-      }
-    }
-    return List.of();
+    return service.selector() instanceof SelectedService.Selector.Group
+        ? in.keysOf(service)
+        : List.of();
   }
 
   /** The services of a pool: itself, or the entries of its group. */

@@ -1,6 +1,7 @@
 package dev.sluice.director.plan;
 
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.VipsOnServers;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.config.model.script.ScriptUser;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param owners the VRRP instances of each address
  * @param scripts user and groups of check scripts
  * @param announceInitial {@code rs_init_notifies}
+ * @param inCluster whether the file has a {@code cluster} block
  * @param plane the plane's settings
  */
 public record ServicePlan(
@@ -42,6 +44,7 @@ public record ServicePlan(
     AddressOwners owners,
     Scripts scripts,
     boolean announceInitial,
+    boolean inCluster,
     PlaneSpec plane) {
   /**
    * The kernel's sync daemon tells of a connection with its next packet after so many seconds. By
@@ -92,18 +95,8 @@ public record ServicePlan(
         AddressOwners.of(vrrp ? from.vrrpInstances() : List.of()).with(from.announce()),
         new Scripts(scriptUser, from.global().scripts().supplementaryGroups()),
         from.global().lvs().notifyInitialState(),
+        from.cluster() != null,
         plane(from));
-  }
-
-  /**
-   * The keys of a service that a mark or a group selects; the first one is that of its pool. None
-   * where there is no such group.
-   */
-  public static List<VirtualServer.Key> keys(Configuration in, SelectedService service) {
-    return switch (service.selector()) {
-      case SelectedService.Selector.Mark _ -> List.of(service.service().key());
-      case SelectedService.Selector.Group _ -> ServiceGroups.members(in, service);
-    };
   }
 
   /** The services of a pool: itself, or the entries of its group. */
@@ -118,7 +111,8 @@ public record ServicePlan(
 
   /** This plan with other virtual servers. */
   public ServicePlan with(Map<VirtualServer.Key, VirtualServer> others) {
-    return new ServicePlan(others, groups, rules, owners, scripts, announceInitial, plane);
+    return new ServicePlan(
+        others, groups, rules, owners, scripts, announceInitial, inCluster, plane);
   }
 
   /**
@@ -222,7 +216,7 @@ public record ServicePlan(
     return from.virtualServers().stream().anyMatch(s -> s.key().ipv6() || hasIpv6Server(s))
         || from.selectedServices().stream()
             .anyMatch(s ->
-                keys(from, s).stream().anyMatch(VirtualServer.Key::ipv6)
+                from.keysOf(s).stream().anyMatch(VirtualServer.Key::ipv6)
                     || hasIpv6Server(s.service()));
   }
 
@@ -234,6 +228,7 @@ public record ServicePlan(
 
   /** The addresses of all VRRP instances, with their devices. */
   private static List<PlaneSpec.VirtualAddress> virtualAddresses(Configuration from) {
+    var onServers = new VipsOnServers(from);
     var all = new ArrayList<PlaneSpec.VirtualAddress>();
     for (VrrpInstance instance : from.vrrpInstances()) {
       Stream.of(instance.held().addresses(), instance.held().excludedAddresses())
@@ -241,7 +236,9 @@ public record ServicePlan(
           .forEach(a -> {
             String device = a.device() == null ? instance.interfaceName() : a.device();
             if (device != null) {
-              all.add(new PlaneSpec.VirtualAddress(device, a.address()));
+              all.add(
+                  new PlaneSpec.VirtualAddress(
+                      device, a.address(), onServers.fullNatServicesBehind(a.address())));
             }
           });
     }
@@ -252,13 +249,21 @@ public record ServicePlan(
     return PlaneSpec.slots(of.scheduling().scheduler(), of.realServers().size());
   }
 
-  /** The addresses of all services, in a new set; a firewall mark has none. */
+  /**
+   * The addresses of all services, in a new set. Services by firewall mark contribute the addresses
+   * of VRRP instances and the announced addresses that their rules match.
+   */
   public Set<InetAddress> addresses() {
     Set<InetAddress> addresses = new HashSet<>();
     for (VirtualServer.Key pool : pools.keySet()) {
       groups.members(pool).stream()
           .filter(service -> service.mark() == 0)
           .forEach(service -> addresses.add(service.address()));
+    }
+    for (InetAddress address : rules.isEmpty() ? Set.<InetAddress>of() : owners.shared()) {
+      if (rules.stream().anyMatch(rule -> MarkRules.matches(rule, address))) {
+        addresses.add(address);
+      }
     }
     return addresses;
   }

@@ -1,8 +1,8 @@
 package dev.sluice.director.readiness;
 
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.plan.MarkRules;
 import dev.sluice.director.readiness.AddressConditions.Fallback;
-import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.lvs.pool.ServiceState;
@@ -71,15 +71,9 @@ public record AddressServices(
 
   /** Whether clients of the address come to this service. */
   public boolean isFor(VirtualServer.Key service, InetAddress address) {
-    if (service.mark() == 0) {
-      return service.address().equals(address);
-    }
-    boolean ipv6 = Addresses.width(address) == 128;
-    return service.ipv6() == ipv6
-        && rules.stream()
-            .filter(rule -> rule.mark() == service.mark() && (rule.ipVersion() == 6) == ipv6)
-            .map(ServiceTable.MarkRule::destination)
-            .anyMatch(to -> to == null || to.contains(address));
+    return service.mark() == 0
+        ? service.address().equals(address)
+        : MarkRules.match(rules, service, address);
   }
 
   /** The same for any of some addresses. */

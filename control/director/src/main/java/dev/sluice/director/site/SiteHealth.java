@@ -119,7 +119,7 @@ public final class SiteHealth {
             servers.size());
   }
 
-  /** Services of firewall marks have no address. */
+  /** A service by firewall mark may have no known address. */
   private boolean isHealthy() {
     return health.isEmpty()
         ? judged.isEmpty()
@@ -170,8 +170,8 @@ public final class SiteHealth {
   private List<SiteReport.Address> health(Site site, boolean awaitsOrders) {
     Map<InetAddress, List<AddressHealth.Service>> byAddress = new LinkedHashMap<>();
     for (AddressHealth.Service service : judged) {
-      if (service.key().mark() == 0) {
-        byAddress.computeIfAbsent(service.key().address(), _ -> new ArrayList<>()).add(service);
+      for (InetAddress address : addresses.of(service.key())) {
+        byAddress.computeIfAbsent(address, _ -> new ArrayList<>()).add(service);
       }
     }
     AddressHealth.Order order =

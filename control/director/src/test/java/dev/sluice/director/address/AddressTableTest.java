@@ -17,6 +17,7 @@ import dev.sluice.director.port.Outbox;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Force;
+import dev.sluice.vrrp.PlaneNeed;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
@@ -24,6 +25,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which director serves an address, and what its plane gets for it. */
 class AddressTableTest {
@@ -87,7 +90,7 @@ class AddressTableTest {
   void beforeTheKernelHasAnsweredOnlyAddressesOfNoInstanceAreServed() {
     start("", "192.0.2.10");
     var table = new AddressTable(new Outbox());
-    table.configure(director.view().plan().owners(), Set.of(VIP, OTHER.address()));
+    table.configure(director.view().plan(), Set.of(VIP, OTHER.address()));
     assertThat(table.serving(WEB)).isEqualTo(Serving.ELSEWHERE);
     assertThat(table.serving(OTHER)).isEqualTo(Serving.UNKNOWN);
   }
@@ -186,7 +189,7 @@ class AddressTableTest {
                 status("www", VrrpState.BACKUP, VIP)),
             0,
             0));
-    table.configure(director.view().plan().owners(), Set.of(VIP));
+    table.configure(director.view().plan(), Set.of(VIP));
     assertThat(table.serving(WEB)).isEqualTo(Serving.ELSEWHERE);
   }
 
@@ -213,5 +216,45 @@ class AddressTableTest {
   void marksAreAlwaysServed() {
     start("", "192.0.2.10");
     assertThat(director.view().serving(VirtualServer.Key.ofMark(66, 4))).isEqualTo(Serving.BY_MARK);
+  }
+
+  private static String markService(String destination) {
+    return service("192.0.2.10", "match destination " + destination + " port 80", ONE)
+        .replaceFirst("virtual_server .*\\{", "virtual_server fwmark 7 {");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"192.0.2.10", "192.0.2.0/24"})
+  void anInstanceNeedsThePlaneForAnAddressThatAMatchLineCovers(String destination) {
+    director.configure(instance(100) + markService(destination));
+    assertThat(director.last(Effect.ConfigureVrrp.class).planeNeeds().values())
+        .containsExactly(PlaneNeed.ALL_ADDRESSES);
+  }
+
+  @Test
+  void aMatchLineForAnotherAddressDoesNotDelayTheInstance() {
+    director.configure(instance(100) + markService("198.51.100.10"));
+    assertThat(director.last(Effect.ConfigureVrrp.class).planeNeeds()).isEmpty();
+  }
+
+  @Test
+  void aServiceByMarkFollowsTheRoleOfItsAddress() {
+    VirtualServer.Key marked = VirtualServer.Key.ofMark(7, 4);
+    director.configure(instance(100) + markService("192.0.2.10"));
+    assertThat(director.view().serving(marked)).isEqualTo(Serving.STANDBY);
+    assertThat(inPlane().force()).isEqualTo(Force.ALWAYS);
+
+    kernel(NONE, Set.of(VIP), NONE);
+    assertThat(inPlane().force()).as("the backup is a server").isEqualTo(Force.NEVER);
+
+    director.become(VrrpState.MASTER);
+    assertThat(director.view().serving(marked)).isEqualTo(Serving.BY_MARK);
+    assertThat(inPlane().force()).isEqualTo(Force.ALWAYS);
+  }
+
+  @Test
+  void aServiceByMarkForAWholeNetworkIsServedOnABackupToo() {
+    director.configure(instance(100) + markService("192.0.2.0/24"));
+    assertThat(director.view().serving(VirtualServer.Key.ofMark(7, 4))).isEqualTo(Serving.BY_MARK);
   }
 }

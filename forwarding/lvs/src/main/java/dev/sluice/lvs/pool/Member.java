@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param checks one per configured checker, in order
  * @param newNanos when the service got it
  * @param sinceNanos when {@link #state} last changed
- * @param risenNanos when it last came back after a failure
+ * @param risenNanos when its last slow start began
  * @param tenths the part of its weight that it has: below 10 while it starts slowly
  * @param unusable why no packet can reach it, whatever its checks say; null: they can
  * @param probation null: it waits for no check
@@ -41,9 +41,6 @@ record Member(
   /** The whole weight. */
   static final int WHOLE = 10;
 
-  /** So long may a new server's BFD session take to come up: that is no return. */
-  private static final long BEGINNING_NANOS = 10_000_000_000L;
-
   Member {
     checks = List.copyOf(checks);
   }
@@ -51,10 +48,23 @@ record Member(
   /**
    * A server keeps its connections and gets no new ones, until each of its checkers has ended a
    * check that began at this time or later.
-   *
-   * @param adopted it is down on the master; else an operator has brought it in
    */
-  record Probation(long sinceNanos, boolean adopted) {}
+  record Probation(long sinceNanos, Reason reason) {
+    /** Why a server waits for its checks. */
+    enum Reason {
+      /** An operator has added the server, or has ended its drain or maintenance. */
+      OPERATOR,
+      /** The master reports the server as down. */
+      DOWN_ON_MASTER,
+      /** A reload or a discovery has added the server in a cluster: see {@link NewServers}. */
+      NEW
+    }
+
+    boolean waitsFor(Check check) {
+      return (reason != Reason.NEW || !check.checker().isAdvisory())
+          && (check.pending() || check.unverifiedSince(sinceNanos));
+    }
+  }
 
   static Member fresh(RealServer config, long nowNanos) {
     var checks = new ArrayList<Check>();
@@ -66,23 +76,15 @@ record Member(
         key, config, checks, nowNanos, nowNanos, nowNanos, WHOLE, null, null, Use.AS_CHECKED, null);
   }
 
-  /** Begins with little where it has come back after a failure, whatever brought it back. */
-  Member risenFrom(Member before, long nowNanos) {
-    boolean begins = before.unusable != null && nowNanos - newNanos < BEGINNING_NANOS;
-    return before.failed() && !before.alive() && alive() && !begins
-        ? new Member(
-            key,
-            config,
-            checks,
-            newNanos,
-            sinceNanos,
-            nowNanos,
-            1,
-            unusable,
-            probation,
-            use,
-            reported)
-        : this;
+  /** The member at the beginning of {@link SlowStart}, with a tenth of its weight. */
+  Member startingSlowly(long nowNanos) {
+    return new Member(
+        key, config, checks, newNanos, sinceNanos, nowNanos, 1, unusable, probation, use, reported);
+  }
+
+  /** Whether the server is alive and has a weight for new clients. */
+  boolean takesClients() {
+    return alive() && effectiveWeight() > 0;
   }
 
   /** The member with the weight that it has grown to; the same object when nothing changes. */
@@ -220,22 +222,37 @@ record Member(
     return checks.stream().anyMatch(c -> c.unverifiedSince(nanos));
   }
 
-  /** An operator has brought it in: what its checks said so far may be about another program. */
-  Member onProbation(long nowNanos) {
+  /** Whether the server is on probation for this reason. */
+  boolean waitsBecause(Probation.Reason reason) {
+    return probation != null && probation.reason() == reason;
+  }
+
+  /** The member without its probation. */
+  Member released(long nowNanos) {
+    return changed(config, checks, null, nowNanos);
+  }
+
+  /** Requires new checks: what the earlier ones found may have been another program. */
+  Member onProbation(Probation.Reason reason, long nowNanos) {
     List<Check> next =
         checks.stream().map(c -> new Check(c.checker(), c.held(), c.last(), Check.NEVER)).toList();
-    return changed(config, next, new Probation(nowNanos, false), nowNanos);
+    return changed(config, next, new Probation(nowNanos, reason), nowNanos);
   }
 
   /** Takes the master's verdict, for the checkers that have ended no check since the return. */
   Member adopted(boolean up, long returnedNanos, long nowNanos) {
-    boolean byOperator = config.admin() != null || (probation != null && !probation.adopted());
-    if (byOperator || !unverifiedSince(returnedNanos)) {
+    boolean needsOwnCheck =
+        config.admin() != null || (waiting() && !waitsBecause(Probation.Reason.DOWN_ON_MASTER));
+    if (needsOwnCheck || !unverifiedSince(returnedNanos)) {
       return this;
     }
     if (!up) {
       return alive() && !waiting()
-          ? changed(config, checks, new Probation(returnedNanos, true), nowNanos)
+          ? changed(
+              config,
+              checks,
+              new Probation(returnedNanos, Probation.Reason.DOWN_ON_MASTER),
+              nowNanos)
           : this;
     }
     List<Check> next =
@@ -457,16 +474,14 @@ record Member(
     }
     Member member = changed(desired, next, probation, nowNanos);
     boolean back = desired.admin() == null && (returns || (checked && config.admin() != null));
-    return back ? member.onProbation(nowNanos) : member;
+    return back ? member.onProbation(Probation.Reason.OPERATOR, nowNanos) : member;
   }
 
   /** Ends a probation that has nothing left to wait for. */
   private Member changed(
       RealServer server, List<Check> next, @Nullable Probation open, long nowNanos) {
     boolean waits =
-        open != null
-            && server.admin() == null
-            && next.stream().anyMatch(c -> c.pending() || c.unverifiedSince(open.sinceNanos()));
+        open != null && server.admin() == null && next.stream().anyMatch(open::waitsFor);
     return stamped(
         new Member(
             key,

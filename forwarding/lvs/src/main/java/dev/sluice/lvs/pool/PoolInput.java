@@ -82,9 +82,14 @@ public sealed interface PoolInput {
    * @param announce as in {@link Started}, for servers that are new
    * @param checked false: the checks are suspended
    * @param added the new servers that an operator has added, which wait for a check
+   * @param inCluster the file has a {@code cluster} block, so other new servers wait, too
    */
   record Reconfigured(
-      VirtualServer desired, boolean announce, boolean checked, Set<ServiceTable.RealKey> added)
+      VirtualServer desired,
+      boolean announce,
+      boolean checked,
+      Set<ServiceTable.RealKey> added,
+      boolean inCluster)
       implements PoolInput {}
 
   /** A reload dropped the service. */

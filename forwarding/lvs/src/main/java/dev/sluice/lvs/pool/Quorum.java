@@ -96,7 +96,8 @@ record Quorum(
     return own != null && own.reserves(config, server);
   }
 
-  private static long losesBelow(VirtualServer config) {
+  /** The quorum is lost when the alive weight falls below this. */
+  static long losesBelow(VirtualServer config) {
     return (long) config.pool().quorum() - config.pool().hysteresis();
   }
 

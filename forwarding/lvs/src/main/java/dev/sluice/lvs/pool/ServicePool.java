@@ -35,14 +35,14 @@ import org.jspecify.annotations.Nullable;
  *   Adopted       up on the master     presumed alive, RealUp where that is new
  *                 down on the master   on probation
  *   probation     also after a drain or maintenance, and when an operator adds a server: weight 0
- *                 until a later check has ended; no event but those of the quorum
+ *                 until a later check has ended; no event but those of the quorum. In a cluster
+ *                 also for other added servers: {@link NewServers}
  *   quorum        up and alive weight &lt; quorum - hysteresis, or 0:
  *                   SorryServerIn (where configured and out), QuorumLost
  *                 down and alive weight &gt;= quorum + hysteresis:
  *                   SorryServerOut (where in), QuorumGained
- *   slow_start    a server that had failed and is alive again, by a Verdict or as Unusable or
- *                 Reconfigured say, has a tenth of its weight, and more with every Tick; all
- *                 weights are multiplied by ten meanwhile
+ *   slow_start    a server that begins to get clients ({@link SlowStart}) has a tenth of its weight,
+ *                 and more with every Tick; all weights are multiplied by ten meanwhile
  *   fail_open     fewer alive than its first number, each other one seen failed: FailOpenBegan,
  *                 all servers are in the table; as many as its second one: FailOpenEnded
  *   advisory      such checks leave one server alive: {@link LastServer}
@@ -400,14 +400,6 @@ public final class ServicePool {
     return ServiceState.UP;
   }
 
-  /** {@code slow_start}. */
-  private static Member slowly(VirtualServer of, Member before, Member after, long nowNanos) {
-    PoolPolicy policy = of.pool().policy();
-    return policy == null || policy.slowStart().isZero()
-        ? after
-        : after.risenFrom(before, nowNanos);
-  }
-
   private Step verdict(PoolInput.Verdict verdict, long nowNanos) {
     for (int i = 0; i < members.size(); i++) {
       Member before = members.get(i);
@@ -418,7 +410,6 @@ public final class ServicePool {
       if (after == null || after.equals(before)) {
         break;
       }
-      after = slowly(config, before, after, nowNanos);
       var next = new ArrayList<>(members);
       next.set(i, after);
       var events = new ArrayList<PoolEvent>();
@@ -450,7 +441,7 @@ public final class ServicePool {
     var next = new ArrayList<Member>();
     var events = new ArrayList<PoolEvent>();
     for (Member before : members) {
-      Member after = slowly(config, before, change.apply(before), nowNanos);
+      Member after = change.apply(before);
       next.add(after);
       if (before.alive() != after.alive()) {
         events.add(after.alive() ? up(after, whyUp) : down(after, after.evidence()));
@@ -494,16 +485,13 @@ public final class ServicePool {
       Member old = known.get(new RealKey(r.address(), r.port()));
       if (old == null) {
         Member fresh = Member.fresh(r, nowNanos);
-        next.add(
-            change.checked() && change.added().contains(fresh.key())
-                ? fresh.onProbation(nowNanos)
-                : fresh);
+        next.add(added(fresh, change, nowNanos));
         if (change.announce()) {
           events.addAll(initially(List.of(fresh)));
         }
         continue;
       }
-      Member m = slowly(desired, old, old.reconfigured(r, change.checked(), nowNanos), nowNanos);
+      Member m = old.reconfigured(r, change.checked(), nowNanos);
       boolean worksOn =
           old.config().admin() == AdminState.MAINTENANCE || r.admin() == AdminState.MAINTENANCE;
       if (m.alive() != old.alive() && !worksOn) {
@@ -515,6 +503,15 @@ public final class ServicePool {
     return settle(desired, next, events, !started, nowNanos);
   }
 
+  private static Member added(Member fresh, PoolInput.Reconfigured change, long nowNanos) {
+    if (change.checked() && change.added().contains(fresh.key())) {
+      return fresh.onProbation(Member.Probation.Reason.OPERATOR, nowNanos);
+    }
+    return change.checked() && change.inCluster()
+        ? fresh.onProbation(Member.Probation.Reason.NEW, nowNanos)
+        : fresh;
+  }
+
   /** Looks at the quorum after everything else of a step is known. */
   private Step settle(
       VirtualServer now,
@@ -524,7 +521,9 @@ public final class ServicePool {
       long nowNanos) {
     List<Member> weighed =
         ReportedWeights.apply(now, spare(checked, events, nowNanos), events, nowNanos);
-    List<Member> next = NodeChoice.apply(now, weighed, events, nowNanos);
+    List<Member> chosen =
+        NodeChoice.apply(now, NewServers.releaseIfNeeded(now, weighed, nowNanos), events, nowNanos);
+    List<Member> next = SlowStart.apply(now, members, chosen, nowNanos);
     Quorum settled = quorum.settle(now, next, initial, events);
     var pool = new ServicePool(now, next, settled, true, false, sinceNanos);
     if (pool.state() != state() || !started) {

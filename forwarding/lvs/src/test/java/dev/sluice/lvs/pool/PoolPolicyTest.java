@@ -2,12 +2,19 @@ package dev.sluice.lvs.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.service.AdminState;
 import dev.sluice.config.model.service.PoolPolicy;
+import dev.sluice.config.model.service.RealServer;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Slow start and fail-open. */
 class PoolPolicyTest extends PoolFixture {
@@ -104,15 +111,55 @@ class PoolPolicyTest extends PoolFixture {
     assertThat(table()).isEqualTo("1:10 2:1 3:10");
   }
 
-  /** A weight that somebody sets counts at once. */
   @Test
-  void aServerThatWasOnlyDrainedHasItsWeightAtOnce() {
+  void slowStartAppliesWhenAWeightRisesFromZeroButNotToOtherChanges() {
     setup.policy = slowly(10);
     start();
+    verdict(2, 0, true, false, 3);
+    assertThat(table()).isEqualTo("1:1 2:3 3:1");
     verdict(2, 0, true, false, 0);
     assertThat(table()).isEqualTo("1:1 2:0 3:1");
     verdict(2, 0, true, false, 5);
-    assertThat(table()).isEqualTo("1:1 2:5 3:1");
+    assertThat(table()).isEqualTo("1:10 2:5 3:10");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"DRAIN", "MAINTENANCE"})
+  void slowStartAppliesAfterADeployment(AdminState state) {
+    setup.policy = slowly(10);
+    start();
+    List<RealServer> servers = new ArrayList<>(setup.service().realServers());
+    servers.set(1, servers.get(1).in(state));
+    feed(SampleInputs.reconfigured(setup.service().with(servers)));
+    now += 60_000_000_000L;
+    feed(SampleInputs.reconfigured(setup.service()));
+    up(2);
+    assertThat(table()).isEqualTo("1:10 2:1 3:10");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void slowStartAppliesToAnAddedServer(boolean alpha) {
+    setup.policy = slowly(10);
+    setup.alpha = alpha;
+    setup.weights = new int[] {1};
+    start();
+    up(1);
+    now += 1_000_000_000L;
+    setup.weights = new int[] {1, 1};
+    feed(SampleInputs.reconfigured(setup.service()));
+    up(2);
+    assertThat(table()).isEqualTo("1:10 2:1");
+  }
+
+  @Test
+  void theFirstServersOfAnEmptyServiceDoNotStartSlowly() {
+    setup.policy = slowly(10);
+    setup.weights = new int[] {};
+    start();
+    setup.weights = new int[] {1, 1};
+    feed(SampleInputs.reconfigured(setup.service()));
+    assertThat(table()).isEqualTo("1:1 2:1");
   }
 
   @Test

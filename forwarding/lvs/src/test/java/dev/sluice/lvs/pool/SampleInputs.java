@@ -13,7 +13,7 @@ final class SampleInputs {
 
   /** A reload with running checks, and without notifications of new servers. */
   static PoolInput.Reconfigured reconfigured(VirtualServer desired) {
-    return new PoolInput.Reconfigured(desired, false, true, Set.of());
+    return new PoolInput.Reconfigured(desired, false, true, Set.of(), false);
   }
 
   /** The verdict of a check that has just been made. */

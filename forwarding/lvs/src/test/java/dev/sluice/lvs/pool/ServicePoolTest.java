@@ -36,7 +36,7 @@ class ServicePoolTest extends PoolFixture {
     assertThat(feed(new PoolInput.Started(true))).isEqualTo("up1 up2 up3 start+3/1");
     assertThat(feed(new PoolInput.Started(true))).isEmpty();
     setup.weights = new int[] {1, 1, 1, 1};
-    assertThat(feed(new PoolInput.Reconfigured(setup.service(), true, true, Set.of())))
+    assertThat(feed(new PoolInput.Reconfigured(setup.service(), true, true, Set.of(), false)))
         .isEqualTo("up4");
     setup.alpha = true;
     pool = ServicePool.of(setup.service(), now);

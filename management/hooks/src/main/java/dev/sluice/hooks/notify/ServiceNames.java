@@ -4,7 +4,6 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.SelectedService;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.net.InetAddress;
@@ -47,7 +46,7 @@ final class ServiceNames {
     former = before == null ? Map.of() : before.selected;
     configuration.virtualServers().forEach(s -> services.put(s.key(), s));
     for (SelectedService s : configuration.selectedServices()) {
-      List<VirtualServer.Key> keys = ServicePlan.keys(configuration, s);
+      List<VirtualServer.Key> keys = configuration.keysOf(s);
       if (!keys.isEmpty()) {
         boolean marks = keys.stream().allMatch(k -> k.mark() != 0);
         selected.putIfAbsent(keys.getFirst(), new Selected(s, marks));

@@ -7,7 +7,6 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.SelectedService;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.otherdaemons.SnmpOption;
-import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.HostName;
 import dev.sluice.linux.netlink.RouteNetlink;
@@ -100,7 +99,7 @@ public final class SnmpSubject implements Subject {
     var names = new HashMap<VirtualServer.Key, String>();
     for (SelectedService selected : in.selectedServices()) {
       if (selected.selector() instanceof SelectedService.Selector.Group(String name)) {
-        ServicePlan.keys(in, selected).stream().findFirst().ifPresent(key -> names.put(key, name));
+        in.keysOf(selected).stream().findFirst().ifPresent(key -> names.put(key, name));
       }
     }
     return names;

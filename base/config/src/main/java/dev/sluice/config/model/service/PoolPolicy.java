@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Rules for a service whose servers fail or return, come and go.
  *
- * @param slowStart over how long a recovered server's weight grows; zero: it comes back at once
+ * @param slowStart over how long a new or returning server's weight grows; zero: not at all
  * @param failOpen null: servers that are down never get traffic
  * @param passive after so many connections of which none was established, though others are, a
  *     server gets no new ones for a while; 0: never

@@ -7,6 +7,7 @@ import static dev.sluice.config.read.service.FullNatKeywords.PROXY_PROTOCOL;
 import dev.sluice.config.OwnAddress;
 import dev.sluice.config.PortRange;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.VipsOnServers;
 import dev.sluice.config.model.forwarding.Forwarding;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
@@ -17,8 +18,11 @@ import dev.sluice.config.table.Context;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -38,10 +42,13 @@ final class FullNatLint {
 
   private final Set<InetAddress> fixed = new HashSet<>();
 
-  private final Set<Link> withVirtual = new HashSet<>();
+  private final Map<Link, List<InetAddress>> virtualByLink = new HashMap<>();
 
-  /** This machine's addresses on other links; null: not read yet. */
-  private @Nullable List<OwnAddress> withoutVirtual;
+  /** This machine's addresses without the virtual ones; null: not read yet. */
+  private @Nullable List<OwnAddress> ownAddresses;
+
+  /** Null: no service with full NAT has needed it yet. */
+  private @Nullable VipsOnServers vipsOnServers;
 
   private boolean portsChecked;
 
@@ -59,7 +66,10 @@ final class FullNatLint {
                 .forEach(a -> {
                   virtual.add(a.address());
                   String device = a.device() == null ? i.interfaceName() : a.device();
-                  withVirtual.add(new Link(device, a.address().getClass()));
+                  virtualByLink
+                      .computeIfAbsent(
+                          new Link(device, a.address().getClass()), _ -> new ArrayList<>())
+                      .add(a.address());
                 }));
     configuration.statics().addresses().forEach(a -> fixed.add(a.address()));
   }
@@ -106,7 +116,7 @@ final class FullNatLint {
     checkPortRange(b);
     checkToa(b, service);
     List<InetAddress> local = way.fullNat().localAddresses();
-    if (!takeover(b, server, local)) {
+    if (!takeover(b, server, local) && !vipsOnItsServers(b, service, server, local)) {
       stayingAddress(b, service);
     }
     local.stream()
@@ -177,7 +187,7 @@ final class FullNatLint {
     }
     service.writtenServers().stream()
         .filter(real -> real.forwarding().method() == ForwardingMethod.FULLNAT)
-        .flatMap(this::seenBy)
+        .flatMap(real -> seenBy(service, real))
         .filter(local -> !virtual.contains(local))
         .findFirst()
         .ifPresent(local ->
@@ -190,23 +200,69 @@ final class FullNatLint {
                 MOVING_ADDRESS));
   }
 
-  /** Its named local addresses, or ours on its link if that has no virtual one. */
-  private Stream<InetAddress> seenBy(RealServer real) {
+  /** The server's named local addresses, or ours on its link if no virtual one can be used. */
+  private Stream<InetAddress> seenBy(VirtualServer service, RealServer real) {
     List<InetAddress> named = real.forwarding().fullNat().localAddresses();
     if (!named.isEmpty()) {
       return named.stream();
     }
-    if (withoutVirtual == null) {
-      withoutVirtual =
+    if (ownAddresses == null) {
+      ownAddresses =
           context.environment().ownAddresses().stream()
               .filter(own -> !virtual.contains(own.address()))
-              .filter(own ->
-                  !withVirtual.contains(new Link(own.interfaceName(), own.address().getClass())))
               .toList();
     }
-    return withoutVirtual.stream()
+    return ownAddresses.stream()
         .filter(own -> own.isOnLink(real.address()))
+        .filter(own ->
+            virtualByLink
+                .getOrDefault(new Link(own.interfaceName(), own.address().getClass()), List.of())
+                .stream()
+                .allMatch(vip -> isOnServerOf(service, vip)))
         .map(OwnAddress::address);
+  }
+
+  private boolean isOnServerOf(VirtualServer service, InetAddress vip) {
+    if (vipsOnServers == null) {
+      vipsOnServers = new VipsOnServers(configuration);
+    }
+    return vipsOnServers.isOnServerOf(service, vip);
+  }
+
+  /**
+   * Reports VIPs that cannot be local addresses because servers have them; returns whether it did.
+   */
+  private boolean vipsOnItsServers(
+      VirtualServerBuilder b, VirtualServer service, InetAddress server, List<InetAddress> named) {
+    for (InetAddress address : named) {
+      if (isOnServerOf(service, address)) {
+        diagnostics.lint(
+            b.at,
+            "local-address-on-server",
+            "virtual_server %s has the local address %s, which its servers have on their loopback for direct routing or a tunnel"
+                .formatted(b.label(), Addresses.text(address)),
+            "these servers discard the packets of its clients",
+            "another local_address, or none");
+        return true;
+      }
+    }
+    List<InetAddress> vips =
+        virtual.stream().filter(a -> a.getClass() == server.getClass()).toList();
+    boolean noneUsable =
+        named.isEmpty()
+            && configuration.connectionSync() != null
+            && !vips.isEmpty()
+            && vips.stream().allMatch(vip -> isOnServerOf(service, vip));
+    if (noneUsable) {
+      diagnostics.info(
+          b.at,
+          "local-address-stays",
+          "the servers of virtual_server %s have the VIP on their loopback for another service, so full NAT sends from the director's own address"
+              .formatted(b.label()),
+          "a takeover ends the connections of this service",
+          "add a free address of the servers' network to the vrrp_instance: virtual_ipaddress_excluded { ADDRESS dev DEVICE }");
+    }
+    return noneUsable;
   }
 
   /** Warns if no virtual address can be on the way to the server, and returns whether it did. */

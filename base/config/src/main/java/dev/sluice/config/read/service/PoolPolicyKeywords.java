@@ -30,8 +30,9 @@ final class PoolPolicyKeywords {
           .since("sluice")
           .fromOutside()
           .meaning(
-              "Seconds over which a recovered server's weight ramps up, in ten steps; not at"
-                  + " daemon startup.");
+              "Seconds over which a server's weight ramps up in ten steps when the server begins to"
+                  + " get clients: after a failure, a drain or maintenance, or when it is added."
+                  + " It does not apply at daemon startup.");
 
   private static final Setting<PoolPolicy.FailOpen> FAIL_OPEN =
       ROWS.value("fail_open", FailOpenLine.TYPE)

@@ -1,5 +1,6 @@
 package dev.sluice.plane.xdp.route;
 
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.SyscallException;
@@ -247,12 +248,13 @@ public final class NextHops implements AutoCloseable {
     return virtualAddresses;
   }
 
-  /** Those of them on this device that are of this one's family. */
-  public List<InetAddress> virtualAddresses(int ifindex, InetAddress like) {
+  /** The VIPs on this device, in the family of {@code like}, from which a service may send. */
+  public List<InetAddress> virtualAddresses(
+      int ifindex, InetAddress like, VirtualServer.Key service) {
     Link link = links.get(ifindex);
     String device = link == null ? "" : link.name();
     return virtualAddresses.stream()
-        .filter(v -> v.device().equals(device))
+        .filter(v -> v.device().equals(device) && !v.unusableFor().contains(service))
         .map(VirtualAddress::address)
         .filter(address -> address.getClass() == like.getClass())
         .filter(held::contains)

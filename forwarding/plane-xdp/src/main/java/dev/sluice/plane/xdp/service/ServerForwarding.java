@@ -280,7 +280,7 @@ final class ServerForwarding {
     byAddress.forEach((address, reals) ->
         reals.forEach((real, service) -> {
           if (real.method == ForwardingMethod.FULLNAT) {
-            locals.write(real.number, seenBy(real, hops.hop(address)));
+            locals.write(real.number, seenBy(service, real, hops.hop(address)));
           }
         }));
   }
@@ -321,7 +321,7 @@ final class ServerForwarding {
   }
 
   /** The addresses from which a server with full NAT gets packets. */
-  private List<InetAddress> seenBy(Real real, NextHops.Hop hop) {
+  private List<InetAddress> seenBy(Service service, Real real, NextHops.Hop hop) {
     List<InetAddress> named = real.fullNat.localAddresses();
     InetAddress own = hop.from();
     if (!named.isEmpty() || own == null) {
@@ -329,7 +329,7 @@ final class ServerForwarding {
       List<InetAddress> present = named.stream().filter(hops::holds).toList();
       return present.isEmpty() ? named : present;
     }
-    List<InetAddress> virtual = hops.virtualAddresses(hop.ifindex(), own);
+    List<InetAddress> virtual = hops.virtualAddresses(hop.ifindex(), own, service.key);
     return virtual.isEmpty() ? List.of(own) : virtual;
   }
 
@@ -373,7 +373,7 @@ final class ServerForwarding {
       locals.showClients(real.number);
       locals.write(real.number, real.fullNat.localAddresses());
     } else if (real.method == ForwardingMethod.FULLNAT) {
-      locals.write(real.number, seenBy(real, hop));
+      locals.write(real.number, seenBy(service, real, hop));
       locals.write(
           real.number, real.fullNat.tells(), room(service, real), isNarrow(service, real, hop));
     }
