@@ -9,7 +9,9 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -50,6 +52,7 @@ class SitesFromOneFileTest {
   @BeforeEach
   void needsTools() {
     Requirements.tool("bird", "bird2");
+    Requirements.tool("nft", "nftables");
   }
 
   /** North's web servers do not run yet. */
@@ -73,6 +76,7 @@ class SitesFromOneFileTest {
     // Only north's own router still sends clients to north's directors.
     assertBorrowing(north.router(), VIP);
     lab.await("all directors to get clients", sites::allCarry);
+    assertThatABrokenTunnelIsReported();
     probe = Probe.start(sites.client(), plan(VIP));
     awaitServedBy(north, south);
     // Their packets cross to the other site's servers in the drain, and after it.
@@ -150,6 +154,34 @@ class SitesFromOneFileTest {
     serve(north);
     awaitNorth("SERVING");
     awaitHealth();
+  }
+
+  /** North has no client at south's servers, and their checks pass all the time. */
+  private void assertThatABrokenTunnelIsReported() {
+    Host server = south.servers().getFirst();
+    server.exec(
+        "nft",
+        "add table ip wall; add chain ip wall in { type filter hook input priority 0; }; add rule ip wall in ip protocol 4 drop");
+    awaitProblems(
+        directors.getFirst(),
+        "reserve_server_unusable: .* tunnel to 10.2.0.21 .in reserve. gets no reply.*");
+    server.exec("nft", "delete table ip wall");
+    directors.forEach(director -> awaitProblems(director, ""));
+  }
+
+  /** Waits until all of a director's problems together, each as "code: summary", match. */
+  private static void awaitProblems(Director director, String regex) {
+    Supplier<String> problems =
+        () ->
+            director.ask("status").get("problems").items().stream()
+                .map(problem -> problem.get("code").text() + ": " + problem.get("summary").text())
+                .collect(Collectors.joining("\n"));
+    // The tunnels are probed every 30 s.
+    Await.until(
+        "the problems '" + regex + "'",
+        Lab.PATIENCE.plusSeconds(45),
+        () -> problems.get().matches(regex),
+        problems);
   }
 
   /** Waits until south's status shows north in this state, and south serving. */
@@ -243,6 +275,8 @@ class SitesFromOneFileTest {
             .orElse(0);
     System.out.printf("%s: new clients left north after %.2f s%n", how, last / 1e9);
     awaitNorth("UNREACHABLE");
+    awaitProblems(
+        directors.getLast(), "peer_down: site north is unreachable: .*, and its servers fail .*");
     awaitServedBy(south);
   }
 }

@@ -115,7 +115,7 @@ public enum ProblemCode {
       "fix what it tracks; if the addresses should have moved, raise the weight or remove it"),
   PEER_DOWN(
       WARNING,
-      "A peer does not answer on the sync port, and no adverts arrive from it. A backup sends none, so at the master a blocked port looks the same.",
+      "A peer does not answer on the sync port, and no adverts arrive from it. A backup sends none, so at the master a blocked port looks the same. If no director of another site answers, there is one problem for that site, which also covers the site's servers.",
       "start the peer, or open the sync port in both firewalls"),
   BACKUP_UNFIT(
       WARNING,
@@ -233,6 +233,10 @@ public enum ProblemCode {
       WARNING,
       "This site has too few healthy servers, and also uses those of other sites.",
       "start or undrain this site's servers"),
+  RESERVE_SERVER_UNUSABLE(
+      WARNING,
+      "A server of another site passes its check, but does not accept a connection to the VIP through its tunnel. Clients would fail if this site borrowed the server, or took over its connections.",
+      "run 'sluice realserver add VIP --tunnel --persist' on the server, and let the tunnel and the server's replies pass the firewalls between the sites"),
   SITE_MISMATCH(
       WARNING,
       "A peer's site name does not match the network that it is in.",

@@ -10,6 +10,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -32,11 +33,12 @@ final class ConnectionProbe {
   private static final long REPLY_NANOS = 1_000_000_000L;
   private static final long AT_ONCE_NANOS = 300_000_000L;
   private static final long PAUSE_NANOS = 5_000_000L;
-  private static final int ETHERNET = 14;
+  private static final byte DEFAULT_TTL = 64;
+  static final int ETHERNET = 14;
   private static final int TCP_BYTES = 20;
   private static final byte TCP = 6;
-  private static final int SYN = 2;
-  private static final int RST = 4;
+  static final int SYN = 2;
+  static final int RST = 4;
   private static final int ACK = 16;
 
   private ConnectionProbe() {}
@@ -139,21 +141,36 @@ final class ConnectionProbe {
 
   /** Writes a segment without data; returns the frame's length. */
   static int write(Question q, int sequence, int flags, MemorySegment out) {
-    boolean ipv4 = q.way.from() instanceof Inet4Address;
-    int tcp = ETHERNET + (ipv4 ? 20 : 40);
-    out.asSlice(0, tcp + TCP_BYTES).fill((byte) 0);
+    var source = new InetSocketAddress(q.way.from(), q.ourPort);
+    var vip = new InetSocketAddress(q.way.about().vip(), q.port);
+    int length = write(source, vip, DEFAULT_TTL, sequence, flags, out);
     LoopProbe.put(out, 0, q.way.to().bytes());
     LoopProbe.put(out, 6, q.way.source().bytes());
-    byte[] from = q.way.from().getAddress();
-    byte[] to = q.way.about().vip().getAddress();
+    return length;
+  }
+
+  /** The same in a frame without hardware addresses. */
+  static int write(
+      InetSocketAddress source,
+      InetSocketAddress destination,
+      byte ttl,
+      int sequence,
+      int flags,
+      MemorySegment out) {
+    boolean ipv4 = source.getAddress() instanceof Inet4Address;
+    int tcp = ETHERNET + (ipv4 ? 20 : 40);
+    out.asSlice(0, tcp + TCP_BYTES).fill((byte) 0);
+    byte[] from = source.getAddress().getAddress();
+    byte[] to = destination.getAddress().getAddress();
     if (ipv4) {
-      LoopProbe.put(out, 12, new byte[] {8, 0, 0x45, 0, 0, 20 + TCP_BYTES, 0, 0, 0x40, 0, 64, TCP});
+      LoopProbe.put(
+          out, 12, new byte[] {8, 0, 0x45, 0, 0, 20 + TCP_BYTES, 0, 0, 0x40, 0, ttl, TCP});
       LoopProbe.put(out, 26, from);
       LoopProbe.put(out, 30, to);
       LoopProbe.checksum(out, 24, ETHERNET, 20, 0);
     } else {
       LoopProbe.put(
-          out, 12, new byte[] {(byte) 0x86, (byte) 0xdd, 0x60, 0, 0, 0, 0, TCP_BYTES, TCP, 64});
+          out, 12, new byte[] {(byte) 0x86, (byte) 0xdd, 0x60, 0, 0, 0, 0, TCP_BYTES, TCP, ttl});
       LoopProbe.put(out, 22, from);
       LoopProbe.put(out, 38, to);
     }
@@ -161,10 +178,10 @@ final class ConnectionProbe {
         out,
         tcp,
         new byte[] {
-          (byte) (q.ourPort >>> 8),
-          (byte) q.ourPort,
-          (byte) (q.port >>> 8),
-          (byte) q.port,
+          (byte) (source.getPort() >>> 8),
+          (byte) source.getPort(),
+          (byte) (destination.getPort() >>> 8),
+          (byte) destination.getPort(),
           0,
           0,
           0,

@@ -14,7 +14,7 @@ public final class ServerRemedy {
    *
    * @param others whether further servers need the same
    */
-  static String addVip(String server, boolean others, String vip, boolean tunnel) {
+  public static String addVip(String server, boolean others, String vip, boolean tunnel) {
     String there =
         "on %s%s: sluice realserver add %s%s --persist"
             .formatted(server, others ? " and the others" : "", vip, tunnel ? " --tunnel" : "");

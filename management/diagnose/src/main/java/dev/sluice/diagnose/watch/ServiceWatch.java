@@ -16,6 +16,7 @@ import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneWarning;
+import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.symptom.Symptom;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpSnapshot;
@@ -42,6 +43,8 @@ public final class ServiceWatch {
   private final ClientSymptoms signs;
   private final DropWatch drops;
   private final LinkWatch links;
+  private final TunnelWatch tunnels;
+  private ServiceTable tunnelsTable = ServiceTable.empty();
   private final TableWatch table;
   private final LocalPortWatch localPorts;
   private Map<String, Symptom.AddressTaken> claims = Map.of();
@@ -77,6 +80,7 @@ public final class ServiceWatch {
             view::names);
     this.clients = new ClientProblems(view, journal);
     this.links = new LinkWatch(core, this::around, freed);
+    this.tunnels = new TunnelWatch(TunnelWatch.sending(view, core));
     this.table = new TableWatch(journal);
     this.localPorts = new LocalPortWatch(journal);
   }
@@ -90,6 +94,7 @@ public final class ServiceWatch {
     long now = System.nanoTime();
     vips = view.virtualAddresses();
     links.tick(view.inForce(), view.held(), adverts.senders(), now);
+    probeTunnels(now);
     if (plane != null) {
       obstacles.tick(plane, now);
       table.look(plane.tableUse());
@@ -103,6 +108,15 @@ public final class ServiceWatch {
     }
     clients.update(signs.standing(), plane, now);
     drops.log(() -> problems(plane));
+  }
+
+  @SuppressWarnings("ReferenceEquality") // comparing ten thousand services would take longer
+  private void probeTunnels(long now) {
+    if (view.inForce() != tunnelsTable) {
+      tunnelsTable = view.inForce();
+      tunnels.setTargets(TunnelWatch.targets(view));
+    }
+    tunnels.tick(now);
   }
 
   /** Tells the director at once what a new table needs and the machine lacks. */
@@ -168,6 +182,7 @@ public final class ServiceWatch {
     if (plane != null) {
       NameLookup names = view.names();
       all.addAll(obstacles.problems());
+      all.addAll(tunnels.problems(names::label));
       all.addAll(table.problems(view::hasClients));
       all.addAll(localPorts.problems(names));
       all.addAll(drops.problems(all));

@@ -26,8 +26,15 @@ public final class ProblemHistory {
 
   private Map<Problem.Key, Problem> open = Map.of();
 
+  private Set<Problem.Key> hidden = Set.of();
+
   /** Knows no problem yet. */
   public ProblemHistory() {}
+
+  /** Takes the problems that still exist, but that another problem stands for at present. */
+  public synchronized void hide(Set<Problem.Key> problems) {
+    hidden = Set.copyOf(problems);
+  }
 
   /** The problems without duplicates, worst first, each with the time when it was first found. */
   public synchronized List<Problem> collect(List<Problem> found, Instant now) {
@@ -78,10 +85,16 @@ public final class ProblemHistory {
   }
 
   /** Whether a worse problem has replaced this one, whose cause may therefore still be there. */
-  private static boolean isHidden(Problem problem, Set<Problem.Key> listed, boolean routerSilent) {
+  private boolean isHidden(Problem problem, Set<Problem.Key> listed, boolean routerSilent) {
+    if (hidden.contains(problem.key())) {
+      return true;
+    }
     Subject subject = problem.subject();
     Predicate<ProblemCode> has =
-        code -> listed.contains(new Problem.Key(code.word(), subject.kind(), subject.id()));
+        code -> {
+          var key = new Problem.Key(code.word(), subject.kind(), subject.id());
+          return listed.contains(key) || hidden.contains(key);
+        };
     return switch (ProblemCode.named(problem.code()).orElse(ProblemCode.UNCLASSIFIED)) {
       case SERVERS_DOWN, SERVICE_FAILS_OPEN, SERVICE_BELOW_QUORUM ->
           Stream.of(

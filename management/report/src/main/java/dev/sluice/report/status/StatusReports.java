@@ -178,18 +178,27 @@ public final class StatusReports {
             .flatMap(List::stream)
             .toList();
     var troubled = ServiceSnapshots.ofTroubled(services, core);
-    return new LazyList<>(() -> withServices(found, troubled));
+    boolean peerIsDown = found.stream().anyMatch(problem -> problem.is(ProblemCode.PEER_DOWN));
+    SiteReport sites = peerIsDown ? services.view().site() : null;
+    return new LazyList<>(() -> withServices(found, troubled, new UnreachableSites(sites, found)));
   }
 
   /** Reads the services a page at a time, and keeps only their problems. Not on the core thread. */
-  private List<Problem> withServices(List<Problem> found, ServiceSnapshots readings) {
+  private List<Problem> withServices(
+      List<Problem> found, ServiceSnapshots readings, UnreachableSites sites) {
     var words = new ServiceReports(CalendarTime.now());
     List<Problem> all = new ArrayList<>(found);
     readings
-        .troubled(s -> ServerTrouble.of(s.key().toString(), words.service(s)))
+        .troubled(snapshot -> {
+          StatusReport.Service service = words.service(snapshot);
+          List<Problem> problems = ServerTrouble.of(snapshot.key().toString(), service);
+          problems.forEach(problem -> sites.consider(service, problem));
+          return problems;
+        })
         .forEach(all::addAll);
     all.addAll(firewall);
-    return history.collect(all, Instant.now());
+    history.hide(sites.replaced());
+    return history.collect(sites.fold(all), Instant.now());
   }
 
   private boolean isAbandoned(VrrpSnapshot.Instance instance) {
