@@ -232,7 +232,11 @@ static __always_inline int tc_serve(struct __sk_buff *skb, __u32 family)
 		bpf_tail_call(skb, &families_tc, PROGRAM_IPV6);
 	if (is_question(&p, verdict))
 		bpf_tail_call(skb, &families_tc, PROGRAM_TRACKED);
-	if (config.features & FEATURE_FULL && (verdict == VERDICT_NO_SERVICE || IS_PROXIED(verdict)))
+	/*
+	 * A local server's reply to a local address of full NAT leaves unchanged. It is for the director that holds that
+	 * address, although connection sync has brought the port here, too.
+	 */
+	if (config.features & FEATURE_FULL && (verdict == VERDICT_NO_SERVICE || IS_PROXIED(verdict)) && !hook_leaves(skb))
 		bpf_tail_call(skb, &families_tc, (IS_PROXIED(verdict) ? PROGRAM_COOKIE : PROGRAM_RETURN) +
 						(family == FAMILY_IPV6));
 	if (verdict == VERDICT_WITHHELD)

@@ -155,6 +155,7 @@ struct ring {
 #define SERVICE_MAY_RECOVER 65536 /* with it: a server is down or paused, and is checked when the others fail */
 #define SERVICE_PROBES_IDLE 131072 /* for Java: IdleClients.java */
 #define SERVICE_LOGGED 262144 /* stages/connection_log.h */
+#define SERVICE_LOCAL_SERVER 16384 /* frames from other directors are for this machine's own server: stages/pipeline.h */
 
 /*
  * First line: what a new connection needs. Second line: for Java. Third line: who it is, and what
@@ -256,7 +257,7 @@ struct tunnel {
 
 #define REAL_USED 1
 #define REAL_REMOVED 2
-#define REAL_BY_ROUTE 8 /* of such a service */
+#define REAL_BY_ROUTE 8 /* of a service with SERVICE_BY_ROUTE or SERVICE_LOCAL_SERVER: no fast path */
 #define REAL_LOST 16 /* of weight 0 as it does not serve, or as one of the next two */
 #define REAL_DRAINED 32 /* by an operator: its established connections stay, whatever the service says; without REAL_LOST, UDP flows too */
 #define REAL_ENDED 64 /* an operator's deadline is over: its connections end, whatever the service says */
@@ -755,6 +756,9 @@ struct access_key {
 
 /* Before a service's number: the clients that have a PROXY header of their own. */
 #define TRUSTED_LISTS 0x10000
+
+/* In `access`, in place of a service's number: the MAC addresses of the other directors, as prefixes of 48 bits. */
+#define DIRECTOR_MACS (MAX_SERVICES + 6)
 
 /* In `blocks`, in place of a service's number: the blocks of all services. IPv6 has the next number. */
 #define BLOCKS_OF_ALL MAX_SERVICES

@@ -61,7 +61,8 @@ static __always_inline __u32 open_fast(struct packet *p, __u32 number, __u64 end
 	__u32 hashed;
 	int real;
 
-	if (!service || !o || service->flags & (SERVICE_BY_ROUTE | SERVICE_REMOVED | SERVICE_PROXIED) ||
+	if (!service || !o ||
+	    service->flags & (SERVICE_BY_ROUTE | SERVICE_LOCAL_SERVER | SERVICE_REMOVED | SERVICE_PROXIED) ||
 	    config.features & NO_FAST_PATH || service->guard || service->client_limit || READ(config.drop_rate))
 		return 0;
 	if (service->flags & SERVICE_REDISPATCH && p->ip_bytes > p->headers)

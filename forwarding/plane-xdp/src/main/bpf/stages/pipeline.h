@@ -37,6 +37,25 @@ static __always_inline int may_be_reply(struct packet *p, __u32 verdict)
 	return service && service->mark;
 }
 
+/* Is this the MAC address of another director? Its first four and its last two bytes, as the frame has them. */
+__noinline int is_director_mac(__u32 head, __u32 tail)
+{
+	struct access_key key = {.bits = 32 + 48, .service = DIRECTOR_MACS, .address = {head, tail}};
+
+	return !!bpf_map_lookup_elem(&access, &key);
+}
+
+/*
+ * With direct routing, only the source MAC shows that another director has already chosen this machine as the server.
+ * Such a packet goes to the stack: forwarded again, it could circle between the directors.
+ */
+static __always_inline int is_from_director(struct packet *p)
+{
+	__u16 *source = (__u16 *)p->eth->h_source;
+
+	return is_director_mac(source[0] | (__u32)source[1] << 16, source[2]);
+}
+
 /*
  * A service may be in force only while its address is local. Without forwarding the kernel does not say:
  * the packet is dropped, as the stack would drop it, or reset its connection if the address has just come.
@@ -47,8 +66,10 @@ static __always_inline __u32 check_force(struct packet *p)
 	struct service *service = AT(services, number);
 	int routing;
 
-	if (!service || !(service->flags & SERVICE_BY_ROUTE))
+	if (!service || !(service->flags & (SERVICE_BY_ROUTE | SERVICE_LOCAL_SERVER)))
 		return STAGE_OK;
+	if (service->flags & SERVICE_LOCAL_SERVER)
+		return is_from_director(p) ? VERDICT_NO_SERVICE : STAGE_OK;
 	routing = ask_routing(p);
 	if (routing == BPF_FIB_LKUP_RET_NOT_FWDED)
 		return STAGE_OK;

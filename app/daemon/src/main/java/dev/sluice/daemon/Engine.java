@@ -137,6 +137,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
             () -> parts.plane.tick(parts.watch::tick),
             this::lookAtAdverts,
             parts.rivals::tick,
+            parts.loopback::tick,
             parts.ipvs::tick,
             parts.overrides::tick,
             parts.revisions::tick,

@@ -13,6 +13,7 @@ import dev.sluice.daemon.connectionlog.ConnectionLog;
 import dev.sluice.daemon.discovery.DiscoveryService;
 import dev.sluice.daemon.discovery.PoolHealth;
 import dev.sluice.daemon.floating.FloatingService;
+import dev.sluice.daemon.forwarding.LoopbackVips;
 import dev.sluice.daemon.forwarding.PlaneAdapter;
 import dev.sluice.daemon.forwarding.PlaneGrowth;
 import dev.sluice.daemon.http.HttpService;
@@ -86,6 +87,7 @@ final class Subsystems {
   final PlaneChoice choice;
   final PlaneAdapter plane;
   final PlaneGrowth growth;
+  final LoopbackVips loopback;
   final ConnectionLog connectionLog;
   final HandoverOrders orders;
   final VrrpService vrrp;
@@ -129,6 +131,7 @@ final class Subsystems {
     boolean forwards = options.plane() != RunOptions.PlaneKind.NONE;
     plane = new PlaneAdapter(choice, forwards, director, core::soon, this::prepare, this::append);
     growth = new PlaneGrowth(core, plane::get);
+    loopback = new LoopbackVips(runtime.loopbackVips());
     connectionLog = new ConnectionLog(plane::get, plane::table, System::nanoTime);
     orders = new HandoverOrders(director, runtime, this::append);
     vrrp =

@@ -94,6 +94,11 @@ public record RuntimeDir(Path directory, Path state) {
     return directory.resolve("sysctls");
   }
 
+  /** The VIPs that a daemon has put on the loopback for this machine's own server. */
+  public Path loopbackVips() {
+    return directory.resolve("loopback-vips");
+  }
+
   /** The nftables table of VRRP: daemons of one network namespace must not share it. */
   public String firewallTable() {
     return table("sluice_vrrp");

@@ -71,6 +71,7 @@ public final class Director {
             // The plane has to be right before VRRP, routers or peers are told that it is.
             now -> parts.services().drainedSites(parts.otherSites().drainedNetworks(), now),
             parts.services()::applyPlan,
+            _ -> parts.localServers().reconcile(),
             _ -> parts.addresses().reconcile(),
             parts.services()::judgeServers,
             _ -> parts.services().readHandshakes(),

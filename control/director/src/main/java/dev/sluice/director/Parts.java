@@ -3,6 +3,7 @@ package dev.sluice.director;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.announce.Announcements;
+import dev.sluice.director.catalog.LocalServers;
 import dev.sluice.director.catalog.Pauses;
 import dev.sluice.director.catalog.Redispatches;
 import dev.sluice.director.catalog.RefusedDatagrams;
@@ -55,6 +56,7 @@ record Parts(
     ServiceSources sources,
     ServiceCatalog catalog,
     ServiceFlow services,
+    LocalServers localServers,
     Pauses pauses,
     RefusedDatagrams datagrams,
     Redispatches redispatches,
@@ -143,6 +145,7 @@ record Parts(
         sources,
         catalog,
         services,
+        new LocalServers(running, sources, addresses, loader, out),
         new Pauses(catalog, services, addresses, out),
         new RefusedDatagrams(catalog, out),
         new Redispatches(catalog, out),

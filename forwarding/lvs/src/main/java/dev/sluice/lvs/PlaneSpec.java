@@ -18,6 +18,8 @@ import java.util.Set;
  * @param ipv6 whether a service or server has an IPv6 address
  * @param virtualAddresses that this director takes over together with its peers
  * @param nativeXdp the interfaces for which native XDP is chosen
+ * @param directors the addresses of the other directors that may send packets to this machine's own
+ *     server with direct routing
  */
 public record PlaneSpec(
     List<LvsSetting> settings,
@@ -27,7 +29,8 @@ public record PlaneSpec(
     boolean fullNat,
     boolean ipv6,
     List<VirtualAddress> virtualAddresses,
-    List<String> nativeXdp) {
+    List<String> nativeXdp,
+    List<InetAddress> directors) {
   /** Nothing is said. */
   public static final PlaneSpec NONE = new PlaneSpec(List.of(), 0, 0, 0);
 
@@ -35,6 +38,20 @@ public record PlaneSpec(
     settings = List.copyOf(settings);
     virtualAddresses = List.copyOf(virtualAddresses);
     nativeXdp = List.copyOf(nativeXdp);
+    directors = List.copyOf(directors);
+  }
+
+  /** Without other directors. */
+  public PlaneSpec(
+      List<LvsSetting> settings,
+      int services,
+      int reals,
+      int slots,
+      boolean fullNat,
+      boolean ipv6,
+      List<VirtualAddress> virtualAddresses,
+      List<String> nativeXdp) {
+    this(settings, services, reals, slots, fullNat, ipv6, virtualAddresses, nativeXdp, List.of());
   }
 
   /** Without full NAT and IPv6. */

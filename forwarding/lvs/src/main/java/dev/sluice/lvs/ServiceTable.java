@@ -240,7 +240,17 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
      * routing does not answer, and its packets are dropped.
      */
     BY_ROUTE,
-    NEVER
+    /**
+     * Always, except for frames from one of the {@link PlaneSpec#directors}: that director has
+     * chosen this machine as the server, so the kernel's stack gets them.
+     */
+    EXCEPT_FROM_DIRECTORS,
+    NEVER;
+
+    /** Whether the plane has to decide for each packet. */
+    public boolean isPerPacket() {
+      return this == BY_ROUTE || this == EXCEPT_FROM_DIRECTORS;
+    }
   }
 
   /**

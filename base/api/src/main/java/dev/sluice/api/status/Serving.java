@@ -20,9 +20,10 @@ public enum Serving implements OpenEnum {
   /** No instance has it, and the kernel takes its packets for this machine's own. */
   LOCAL(true, false),
   /**
-   * An instance has it and is not MASTER, and the address is not here as a server's. A packet for
-   * it means that this director is taking over, or that the sender does not know the new master
-   * yet: it is forwarded, because the kernel's stack would reset its connection.
+   * An instance has it and is not MASTER, and the address is not here as a server's, or the plane
+   * can tell the other directors' packets from those of clients. A client's packet for it means
+   * that this director is taking over, or that the sender does not know the new master yet: it is
+   * forwarded, because the kernel's stack would reset its connection.
    */
   STANDBY(true, false),
   /**

@@ -37,6 +37,8 @@ public final class AddressTable {
   /** Those whose packets may come before the director hears of them. */
   private Set<InetAddress> awaited = Set.of();
 
+  private Set<VirtualServer.Key> withLocalServer = Set.of();
+  private Set<InetAddress> ofLocalServers = Set.of();
   private VrrpStatus instances = VrrpStatus.NONE;
   private Set<InetAddress> mastered = Set.of();
   private @Nullable HostAddresses host;
@@ -64,6 +66,18 @@ public final class AddressTable {
             .collect(Collectors.toSet());
     unread = true;
     on(instances);
+  }
+
+  /** Takes the services of which this machine is also a real server, with direct routing. */
+  public void localServers(Set<VirtualServer.Key> services) {
+    withLocalServer = services;
+    ofLocalServers =
+        services.stream().map(VirtualServer.Key::address).collect(Collectors.toUnmodifiableSet());
+  }
+
+  /** The addresses of these services. */
+  public Set<InetAddress> ofLocalServers() {
+    return ofLocalServers;
   }
 
   /** Takes the states of the VRRP instances. */
@@ -180,6 +194,9 @@ public final class AddressTable {
       return Serving.HELD;
     }
     boolean local = known.local().contains(address);
+    if (ofLocalServers.contains(address)) {
+      return Serving.STANDBY;
+    }
     if (ofInstance) {
       // The instance's own address is there before we hear that it is MASTER.
       boolean ofServer = local && !owners.onLoopback().contains(address);
@@ -256,13 +273,33 @@ public final class AddressTable {
    * kernel's own stack would reset the connection.
    */
   public ServiceTable.Service applied(ServiceTable.Service service) {
-    return switch (serving(service.key())) {
+    Serving serving = serving(service.key());
+    if (withLocalServer.contains(service.key())) {
+      // The same in each role, so that no packet meets the kernel's stack while the VIP moves.
+      return (serving.isHere() ? service : quiet(service)).in(Force.EXCEPT_FROM_DIRECTORS);
+    }
+    if (serving == Serving.STANDBY && mayCircle(service)) {
+      return quiet(service).in(Force.NEVER);
+    }
+    return switch (serving) {
       case BY_MARK, MASTER, HELD, LOCAL -> service.in(Force.ALWAYS);
       case STANDBY, WITHDRAWN, UNKNOWN, UNRECOGNIZED -> quiet(service).in(Force.ALWAYS);
       case ELSEWHERE -> quiet(service).in(mayAskRouting(service) ? Force.BY_ROUTE : Force.NEVER);
       case ABSENT -> quiet(service).in(Force.BY_ROUTE);
       case UNROUTED -> closed(service);
     };
+  }
+
+  /**
+   * Whether the master's packets for a server on this machine look like those of clients: the VIP
+   * is on the loopback for another service, and this one uses a tunnel or a second address.
+   */
+  private boolean mayCircle(ServiceTable.Service service) {
+    HostAddresses known = host;
+    return known != null
+        && ofLocalServers.contains(service.key().address())
+        && service.reals().stream()
+            .anyMatch(r -> !r.method().translates() && known.local().contains(r.key().address()));
   }
 
   /** The clients are another director's, so this one sends them nothing of its own accord. */

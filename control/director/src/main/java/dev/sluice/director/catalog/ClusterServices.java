@@ -141,7 +141,8 @@ public final class ClusterServices {
                 .flatMap(pool -> pool.ranges().stream())
                 .anyMatch(range -> range.first() instanceof Inet6Address),
         ofFile.virtualAddresses(),
-        ofFile.nativeXdp());
+        ofFile.nativeXdp(),
+        ofFile.directors());
   }
 
   /** Whether a service is one of the cluster's. */

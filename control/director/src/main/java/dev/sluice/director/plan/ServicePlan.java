@@ -3,6 +3,7 @@ package dev.sluice.director.plan;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.VipsOnServers;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.config.model.service.LvsSetting;
@@ -179,7 +180,17 @@ public record ServicePlan(
         fullNat,
         hasIpv6(from),
         virtualAddresses(from),
-        from.lvs().nativeXdp());
+        from.lvs().nativeXdp(),
+        otherDirectors(from.cluster()));
+  }
+
+  private static List<InetAddress> otherDirectors(@Nullable Cluster cluster) {
+    return cluster == null
+        ? List.of()
+        : cluster.election().stream()
+            .filter(director -> !director.equals(cluster.self()))
+            .map(Cluster.Director::address)
+            .toList();
   }
 
   /** Those of {@code lvs_timeouts} first: of two with one name the later one counts. */

@@ -76,6 +76,12 @@ public sealed interface Effect {
    */
   record ReadAddresses(Set<InetAddress> virtual, Set<InetAddress> awaited) implements Immediate {}
 
+  /**
+   * Keeps these VIPs on the loopback, hidden from ARP, because this machine is also their real
+   * server. They stay when the daemon stops, as the other directors go on sending packets.
+   */
+  record KeepOnLoopback(Set<InetAddress> vips) implements Effect {}
+
   // --- checks
   // -------------------------------------------------------------------------------------
 

@@ -264,6 +264,7 @@ final class DirectorThread {
       case Effect.CallProvider e ->
           observer.called(
               machine, e, answer -> send(new Input.ProviderAnswered(e.number(), answer)));
+      case Effect.KeepOnLoopback _ -> {} // simulated servers are other machines
       case Effect.StoreRevisions e -> machine.files.storeRevisions(e.known());
       case Effect.StoreDrain e -> machine.files.storeDrain(e.since());
       case Effect.StoreSiteOrders e -> machine.files.storeSiteOrders(e.orders());

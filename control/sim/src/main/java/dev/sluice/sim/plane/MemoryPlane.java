@@ -114,7 +114,7 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
 
   private boolean isActive(Service service) {
     return switch (service.applied.features().force()) {
-      case ALWAYS -> true;
+      case ALWAYS, EXCEPT_FROM_DIRECTORS -> true;
       case BY_ROUTE -> local.test(service.key.address());
       case NEVER -> false;
     };

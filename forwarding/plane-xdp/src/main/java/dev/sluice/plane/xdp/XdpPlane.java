@@ -314,6 +314,7 @@ public final class XdpPlane implements Plane {
   @Override
   public void configure(PlaneSpec spec) {
     hops.virtualAddresses(spec.virtualAddresses());
+    tables.directors().configure(spec.directors());
     set(IpvsSysctls.of(spec.settings()));
     if (devices != null) {
       devices.place(spec.isOn("attach_last") ? Tcx.Place.LAST : Tcx.Place.FIRST);
@@ -329,6 +330,7 @@ public final class XdpPlane implements Plane {
   /** Takes over all that {@link #configure} has set in the plane that this one replaces. */
   public void configureLike(XdpPlane before) {
     hops.virtualAddresses(before.hops.virtualAddresses());
+    tables.directors().configure(before.tables.directors().addresses());
     main.countLike(before.main);
     set(before.knobs());
     timeouts(before.timeouts());

@@ -82,6 +82,7 @@ public final class Layout {
   public static final int SERVICE_MAY_RECOVER = 65536;
   public static final int SERVICE_PROBES_IDLE = 131072;
   public static final int SERVICE_LOGGED = 262144;
+  public static final int SERVICE_LOCAL_SERVER = 16384;
   public static final long AWAITING_NO_HOLD = 0x4000000000000000L;
   public static final int HOP_RESOLVED = 1;
   public static final int HOP_LOCAL = 2;
@@ -174,6 +175,7 @@ public final class Layout {
   public static final int RULES = 64;
   public static final int PLACE_MEMBERS = 16;
   public static final int TRUSTED_LISTS = 0x10000;
+  public static final int DIRECTOR_MACS = 32774;
   public static final int BLOCKS_OF_ALL = 32768;
   public static final int BUCKET_SETS = 8192;
   public static final int FEATURE_RULES = 1;

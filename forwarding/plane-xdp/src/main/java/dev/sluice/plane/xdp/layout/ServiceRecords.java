@@ -186,6 +186,7 @@ public final class ServiceRecords {
         | lost
         | (features.engine() == null ? 0 : Layout.SERVICE_SIP)
         | (features.force() == Force.BY_ROUTE ? Layout.SERVICE_BY_ROUTE : 0)
+        | (features.force() == Force.EXCEPT_FROM_DIRECTORS ? Layout.SERVICE_LOCAL_SERVER : 0)
         | (features.redispatch() ? Layout.SERVICE_REDISPATCH : 0)
         | (features.mayRecover() ? Layout.SERVICE_MAY_RECOVER : 0)
         | (features.probesIdle() ? Layout.SERVICE_PROBES_IDLE : 0)

@@ -97,7 +97,7 @@ final class RealServers {
     return real;
   }
 
-  /** Whether packets for the service's servers have to ask the kernel's routing. */
+  /** Whether the full path has to decide for each packet if the service is active. */
   void byRoute(Service service, boolean asks) {
     service.byRoute = asks;
     service.allReals().keySet().forEach(real -> lines.byRoute(real, asks));

@@ -56,6 +56,7 @@ public final class ServiceTables {
   private final WildcardServices wildcards;
   private final AccessLists access;
   private final BlockLists blocks;
+  private final DirectorMacs directors;
   private final Ipsec ipsec;
   private final Ipv6Stages ipv6;
   private final Map<VirtualServer.Key, Service> services = new LinkedHashMap<>();
@@ -83,6 +84,7 @@ public final class ServiceTables {
     this.capacity = new CapacityCheck(realLines, pool, maps.hasFullNat());
     this.access = new AccessLists(maps.map(Layout.ACCESS_MAP), maps.adopted());
     this.blocks = new BlockLists(maps);
+    this.directors = new DirectorMacs(hops, access);
     this.ipsec = new Ipsec(policies, access);
     this.ipv6 = new Ipv6Stages(maps);
     this.forwarding = new ServerForwarding(maps, realLines, hops, ipsec);
@@ -133,6 +135,7 @@ public final class ServiceTables {
     int removed = 0;
     mayHaveRemoved = true;
     ipsec.write(services.values(), table);
+    directors.prepare(table);
     Map<VirtualServer.Key, ServiceTable.Service> wanted = new LinkedHashMap<>();
     List<Service> unsettled = unsettled(table, wanted);
     ipv6.prepare(wanted, capacity);
@@ -245,7 +248,7 @@ public final class ServiceTables {
       service.kind = ServerChange.kind(desired);
       service.roster = ServerOrder.of(service.kind, List.of());
     }
-    reals.byRoute(service, desired.features().force() == Force.BY_ROUTE);
+    reals.byRoute(service, desired.features().force().isPerPacket());
     trust(service, trustedBy(desired));
     servers.fill(service, desired, now);
     features(service, desired.features());
@@ -313,7 +316,7 @@ public final class ServiceTables {
   }
 
   private void change(Service service, ServiceTable.Service desired, int now) {
-    reals.byRoute(service, desired.features().force() == Force.BY_ROUTE);
+    reals.byRoute(service, desired.features().force().isPerPacket());
     boolean differs = !service.whole || !service.features.equals(desired.features());
     // Nobody may be reset between two steps: who keeps connections does so before their servers go.
     boolean keeps = desired.features().lostServer() == LostServer.DROP;
@@ -421,6 +424,12 @@ public final class ServiceTables {
   /** Handles a changed next hop. */
   public void hopChanged(InetAddress address) {
     forwarding.hopChanged(address);
+    directors.hopChanged(address);
+  }
+
+  /** The other directors, whose frames are for this machine's own server. */
+  public DirectorMacs directors() {
+    return directors;
   }
 
   /** Handles other IPsec policies. */

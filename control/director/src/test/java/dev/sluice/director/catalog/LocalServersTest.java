@@ -1,0 +1,108 @@
+package dev.sluice.director.catalog;
+
+import static dev.sluice.director.testing.Blocks.ONE;
+import static dev.sluice.director.testing.Blocks.TWO;
+import static dev.sluice.director.testing.Blocks.VIP;
+import static dev.sluice.director.testing.Blocks.instance;
+import static dev.sluice.director.testing.Blocks.service;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.config.ConfigLoader;
+import dev.sluice.config.model.Configuration;
+import dev.sluice.director.plan.HostAddresses;
+import dev.sluice.director.plan.ServicePlan;
+import dev.sluice.director.port.Effect;
+import dev.sluice.director.port.Input;
+import dev.sluice.director.testing.TestDirector;
+import dev.sluice.lvs.ServiceTable.Force;
+import dev.sluice.vrrp.VrrpState;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** A director that is also a real server with direct routing. */
+class LocalServersTest {
+  private static final String PAIR =
+      "cluster {\n director lb1 192.0.2.21\n director lb2 192.0.2.22\n}\n"
+          + instance("web", 51, "", "192.0.2.10");
+
+  private final TestDirector director = new TestDirector();
+
+  private void configure(String text) {
+    Configuration read =
+        ConfigLoader.parse("test.conf", text, ConfigEnvironment.ofDirector("lb1")).configuration();
+    director.addresses =
+        new HostAddresses(Set.of(ONE.address()), Set.of(ONE.address(), VIP), Set.of());
+    director.give(
+        new Input.Configured(
+            read, ServicePlan.of(read, true, true), Map.of(), director.environment));
+  }
+
+  private Set<InetAddress> onLoopback() {
+    return director.last(Effect.KeepOnLoopback.class).vips();
+  }
+
+  private List<Force> inPlane() {
+    return director.last(Effect.ApplyTable.class).table().services().stream()
+        .map(service -> service.features().force())
+        .toList();
+  }
+
+  @Test
+  void thePlaneForwardsAlikeInEachRoleSoThatAMoveHasNoGap() {
+    configure(PAIR + service());
+    assertThat(onLoopback()).containsExactly(VIP);
+    assertThat(director.last(Effect.ConfigurePlane.class).spec().directors())
+        .containsExactly(TWO.address());
+    assertThat(inPlane()).containsExactly(Force.EXCEPT_FROM_DIRECTORS);
+    director.become(VrrpState.MASTER);
+    assertThat(inPlane()).containsExactly(Force.EXCEPT_FROM_DIRECTORS);
+    director.become(VrrpState.BACKUP);
+    assertThat(inPlane()).containsExactly(Force.EXCEPT_FROM_DIRECTORS);
+  }
+
+  @Test
+  void theVipStaysUntilTheServerIsRemoved() {
+    configure(PAIR + service());
+    director.check(false, ONE);
+    director.change(ServiceChange.of(ServiceChange.Operation.DRAIN, null, "192.0.2.21"));
+    assertThat(onLoopback()).as("down and drained").containsExactly(VIP);
+
+    director.change(ServiceChange.of(ServiceChange.Operation.REMOVE, null, "192.0.2.21"));
+    assertThat(onLoopback()).as("removed").isEmpty();
+    director.change(ServiceChange.of(ServiceChange.Operation.RESET, null, "192.0.2.21"));
+    assertThat(onLoopback()).as("reset").containsExactly(VIP);
+
+    configure(PAIR + service("192.0.2.10", "", TWO));
+    assertThat(onLoopback()).as("not in the file").isEmpty();
+  }
+
+  @Test
+  void aStopLeavesTheVipOnTheLoopback() {
+    configure(PAIR + service());
+    director.give(new Input.Stopping());
+    director.give(new Input.Stopped());
+    assertThat(onLoopback()).containsExactly(VIP);
+  }
+
+  @Test
+  void otherServicesOfTheVipStayReadyOnABackupUnlessTheirPacketsCouldCircle() {
+    String remote = service("192.0.2.10", "", TWO).replace(" 80 ", " 443 ");
+    String tunnel = service().replace(" 80 ", " 25 ").replace("lb_kind DR", "lb_kind TUN");
+    configure(PAIR + service() + remote + tunnel);
+    assertThat(inPlane()).containsExactly(Force.EXCEPT_FROM_DIRECTORS, Force.ALWAYS, Force.NEVER);
+  }
+
+  @Test
+  void otherMethodsAndFilesWithoutAClusterChangeNothingOnTheMachine() {
+    configure(PAIR + service().replace("lb_kind DR", "lb_kind FNAT"));
+    assertThat(onLoopback()).isEmpty();
+    configure(instance(100) + service());
+    assertThat(onLoopback()).isEmpty();
+    assertThat(inPlane()).containsExactly(Force.NEVER);
+  }
+}
