@@ -34,14 +34,15 @@ public final class Doctor {
   static List<Finding> examine(HostFacts facts, List<ForwardedService> byHand, PlaneCheck plane) {
     boolean ipvs = plane.ipvs();
     var doctor = new Doctor(facts);
+    boolean bpf = !ipvs && !(byHand.isEmpty() && isClusterWithoutServices(facts.configuration()));
     doctor.findings.add(Finding.ok("kernel", "Linux " + facts.kernelRelease()));
     Optional.ofNullable(plane.finding()).ifPresent(doctor.findings::add);
-    if (!ipvs) {
+    if (bpf) {
       doctor.bpf(plane.programs());
     }
-    doctor.capabilities(ipvs);
+    doctor.capabilities(bpf);
     doctor.surroundings();
-    if (!ipvs) {
+    if (bpf) {
       doctor.findings.addAll(HookCheck.examine(facts, plane.interfaces()));
     }
     doctor.sysctls();
@@ -57,10 +58,18 @@ public final class Doctor {
     }
     doctor.findings.addAll(FullNatCheck.takeover(facts.kernel(), configuration));
     doctor.findings.addAll(OtherDaemonsCheck.examine(facts, ipvs));
-    if (!ipvs) {
+    if (bpf) {
       doctor.findings.addAll(StackCheck.examine(facts.kernel(), configuration, services));
     }
     return List.copyOf(doctor.findings);
+  }
+
+  /**
+   * Such a cluster only moves addresses. A keepalived file without services is judged for eBPF all
+   * the same, because another tool often adds its services by ipvsadm.
+   */
+  private static boolean isClusterWithoutServices(@Nullable Configuration configuration) {
+    return configuration != null && configuration.cluster() != null && !configuration.hasServices();
   }
 
   /** Whether something does not work. */
@@ -122,14 +131,14 @@ public final class Doctor {
             : new Finding(bad, "libbpf", "libbpf.so.1 is not installed", "apt install libbpf1"));
   }
 
-  private void capabilities(boolean ipvs) {
+  private void capabilities(boolean bpf) {
     Set<String> have = facts.capabilities();
     need(have, Level.FAIL, "NET_ADMIN", "addresses, routes and programs on devices");
     need(have, Level.FAIL, "NET_RAW", "VRRP packets and gratuitous ARP");
-    if (!ipvs && !have.contains("BPF") && !have.contains("SYS_ADMIN")) {
+    if (bpf && !have.contains("BPF") && !have.contains("SYS_ADMIN")) {
       need(have, forwards() ? Level.FAIL : Level.WARN, "BPF", "loading the forwarding plane");
     }
-    if (!ipvs && !have.contains("SYS_ADMIN")) {
+    if (bpf && !have.contains("SYS_ADMIN")) {
       need(have, Level.WARN, "SYS_ADMIN", "mounting bpffs, adopting a running forwarding plane");
     }
     if (findings.stream().noneMatch(f -> f.subject().equals("capabilities"))) {

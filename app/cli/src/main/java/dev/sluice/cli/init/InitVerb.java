@@ -46,7 +46,10 @@ public final class InitVerb implements Verb {
             "    --vip 192.0.2.10 --server 192.0.2.21 --server 192.0.2.22",
             "For nginx on the directors themselves:",
             "  sluice init --director lb1=192.0.2.11 --director lb2=192.0.2.12 \\",
-            "    --vip 192.0.2.10 --program nginx --port 80");
+            "    --vip 192.0.2.10 --program nginx --port 80",
+            "For a VIP alone, to which you add your own track_script or notify script:",
+            "  sluice init --director lb1=192.0.2.11 --director lb2=192.0.2.12 \\",
+            "    --vip 192.0.2.10");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
@@ -140,10 +143,7 @@ public final class InitVerb implements Verb {
   }
 
   private static boolean agrees(Interview.@Nullable Dialog dialog, Path file) {
-    return dialog != null
-        && String.valueOf(dialog.ask(file + " exists. Replace it? [y/N]: "))
-            .strip()
-            .matches("(?i)y(es)?");
+    return dialog != null && dialog.confirms(file + " exists. Replace it?");
   }
 
   private static String provideKey(Path key) {

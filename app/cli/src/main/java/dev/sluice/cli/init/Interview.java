@@ -1,5 +1,8 @@
 package dev.sluice.cli.init;
 
+import java.util.Set;
+import java.util.Objects;
+import java.util.Locale;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.RunSettings;
 import dev.sluice.config.model.global.Cluster;
@@ -21,6 +24,11 @@ import picocli.CommandLine.ParseResult;
 
 /** Takes the facts of a new cluster from options, and asks for those that are missing. */
 final class Interview {
+  private static final String NONE = "none";
+
+  /** These names are taken for programs without a question. */
+  private static final Set<String> KNOWN_PROGRAMS = Set.of("nginx", "haproxy");
+
   private final ParseResult line;
   private final @Nullable Dialog dialog;
   private final List<InetAddress> used = new ArrayList<>();
@@ -29,6 +37,11 @@ final class Interview {
   interface Dialog {
     /** The answer; null: the input has ended. */
     @Nullable String ask(String prompt);
+
+    /** Asks a question whose default answer is no. */
+    default boolean confirms(String question) {
+      return String.valueOf(ask(question + " [y/N]: ")).strip().matches("(?i)y(es)?");
+    }
   }
 
   /** Without a dialog, a missing option is an error. */
@@ -60,9 +73,20 @@ final class Interview {
             "80",
             words -> words.stream().map(word -> number(word, 65535)).distinct().toList());
     Backend backend = backend(directors);
-    boolean forwards = backend.program() == null;
+    boolean forwards = !backend.servers().isEmpty();
+    for (String option : List.of("--port", "--method")) {
+      if (backend.equals(Backend.VIP_ALONE) && line.hasMatchedOption(option)) {
+        throw CommandException.usage(
+            "init: "
+                + option
+                + " has no effect on a VIP alone: name the servers with --server, or a program on"
+                + " the directors with --program, or leave "
+                + option
+                + " out");
+      }
+    }
     for (String option : List.of("--server", "--method")) {
-      if (!forwards && line.hasMatchedOption(option)) {
+      if (backend.program() != null && line.hasMatchedOption(option)) {
         throw CommandException.usage(
             "init: "
                 + option
@@ -89,32 +113,48 @@ final class Interview {
         directors, vip, ports, backend.servers(), backend.program(), method, id, key);
   }
 
-  /** Who serves the clients: either servers, or a program on the directors. */
-  private record Backend(List<InetAddress> servers, @Nullable String program) {}
+  /** Who serves the clients: servers, a program on the directors, or nothing that sluice knows. */
+  private record Backend(List<InetAddress> servers, @Nullable String program) {
+    static final Backend VIP_ALONE = new Backend(List.of(), null);
+  }
 
   private Backend backend(List<NewCluster.Director> directors) {
     if (line.hasMatchedOption("--program")) {
       return value("--program", "", "", words -> program(one(words)));
     }
     if (dialog == null && !line.hasMatchedOption("--server")) {
-      throw CommandException.usage(
-          "init: name the servers with --server, or a program on the directors with --program"
-              + " ('sluice help init' has examples)");
+      return Backend.VIP_ALONE;
     }
     return value(
         "--server",
-        "Servers (192.0.2.21 192.0.2.22), or a program on the directors (nginx)",
+        "Servers (192.0.2.21 192.0.2.22), a program on the directors (nginx), or 'none' for a VIP"
+            + " alone",
         "",
         words ->
             // A host name of a server is no program, so a word with a dot is refused as an address.
             !line.hasMatchedOption("--server")
                     && words.size() == 1
                     && words.getFirst().matches("[A-Za-z][\\w-]*")
-                ? program(words.getFirst())
+                ? backendNamed(words.getFirst())
                 : new Backend(words.stream().map(word -> server(word, directors)).toList(), null));
   }
 
+  /** An answer such as web1 is more likely a server's host name than a program. */
+  private Backend backendNamed(String word) {
+    String lowerCase = word.toLowerCase(Locale.ROOT);
+    if (lowerCase.equals(NONE)) {
+      return Backend.VIP_ALONE;
+    }
+    demand(
+        KNOWN_PROGRAMS.contains(lowerCase)
+            || Objects.requireNonNull(dialog)
+                .confirms(word + " is not an IP address. Is it a program on the directors?"),
+        "give each server's IP address, not its name");
+    return program(word);
+  }
+
   private static Backend program(String name) {
+    demand(!name.matches("[0-9.]+"), "'" + name + "' is not a program; servers go with --server");
     demand(
         name.matches("[A-Za-z0-9][\\w.-]{0,62}") && !name.startsWith("include"),
         "'" + name + "' is not a name such as nginx, of letters, digits and . _ -");

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * What {@code init} was told, and the texts that follow from it.
  *
- * @param program what serves the clients on the directors themselves; null: the servers do
+ * @param servers empty with a program, and for a VIP alone
+ * @param program what serves the clients on the directors themselves; null: none is tracked
  */
 record NewCluster(
     List<Director> directors,
@@ -57,6 +58,9 @@ record NewCluster(
       return text + "  track_program {\n    " + program + "\n  }\n}\n";
     }
     text.append("}\n");
+    if (servers.isEmpty()) {
+      return text.toString();
+    }
     for (int port : ports) {
       text.append("virtual_server %s %s {\n  lb_kind %s\n".formatted(address, port, method));
       servers.forEach(
@@ -90,6 +94,13 @@ record NewCluster(
     if (program != null) {
       return "On each director, start %s, and allow TCP port %s from the clients.\n"
           .formatted(program, numbers);
+    }
+    if (servers.isEmpty()) {
+      return """
+      The file has a VIP alone, as no servers and no program were named. The VIP moves
+         only when a director or its link fails. To move it when your own check fails,
+         add a vrrp_script above the instance, and name it there in track_script.
+      """;
     }
     return """
     On each server (%s), start the service, and allow TCP port %s from

@@ -177,6 +177,18 @@ class DoctorTest {
         .anyMatch(f -> f.subject().equals("bpf") && f.level() == Level.FAIL);
   }
 
+  @Test
+  void aClusterWithoutServicesIsNotJudgedForEbpf() {
+    var machine = new HealthyHost();
+    machine.bpf = new Bpf(true, false, false, null, false, false, false);
+    machine.libbpf = null;
+    machine.file("cluster {\n  director lb1 192.0.2.1\n}\n" + instance(51, "192.0.2.10"));
+    assertThat(machine.examined())
+        .extracting(Finding::subject)
+        .contains("capabilities")
+        .doesNotContain("bpf", "bpf jit", "tcx", "btf", "bpffs", "libbpf");
+  }
+
   /** RHEL 9 has a 5.14 with the BPF of much later kernels. */
   @Test
   void whatTheKernelCanDoCountsAndNotItsNumber() {

@@ -54,7 +54,10 @@ class InitTest {
 
   @ParameterizedTest
   @CsvSource({
-    "--vip 192.0.2.10,with --server",
+    "--vip 192.0.2.10 --port 80,with --server",
+    "--vip 192.0.2.10 --method NAT,no effect on a VIP alone",
+    "--vip 192.0.2.10 --server web1,not an IPv4",
+    "--vip 192.0.2.10 --program 192.0.2.21,servers go with --server",
     "--vip 192.0.2.10 --server 192.0.2.11,use --program",
     "--vip 192.0.2.10 --program nginx --server 192.0.2.21,--server does not go with",
     "--vip 192.0.2.10 --program nginx --method NAT,--method does not go with",
@@ -82,6 +85,30 @@ class InitTest {
 
     var answers = List.of("192.0.2.11 192.0.2.12", "192.0.2.10", "80 443", "nginx").iterator();
     assertThat(interview("", _ -> answers.next())).isEqualTo(pair);
+  }
+
+  @Test
+  void withoutServersOrAProgramTheFileHasAVipAlone() {
+    NewCluster pair = interview(PAIR + "--vip 192.0.2.10", null);
+    LoadResult loaded =
+        ConfigLoader.parse("x", pair.configuration(), ConfigEnvironment.ofDirector("lb2"));
+    assertThat(loaded.diagnostics()).isEmpty();
+    assertThat(loaded.configuration().vrrpInstances()).hasSize(1);
+    assertThat(pair.configuration()).doesNotContain("virtual_server", "track_program");
+    assertThat(pair.remainingSteps(folder)).contains("track_script").doesNotContain("each server");
+
+    var answers = List.of("192.0.2.11 192.0.2.12", "192.0.2.10", "", "none").iterator();
+    assertThat(interview("", _ -> answers.next())).isEqualTo(pair);
+  }
+
+  @Test
+  void anUnknownNameIsAProgramOnlyIfTheUserConfirmsIt() {
+    String options = PAIR + "--vip 192.0.2.10 --port 80";
+    var declined = List.of("web1", "", "192.0.2.21", "").iterator();
+    assertThat(interview(options, _ -> declined.next()))
+        .isEqualTo(interview(options + " --server 192.0.2.21", null));
+    var confirmed = List.of("envoy", "y").iterator();
+    assertThat(interview(options, _ -> confirmed.next()).program()).isEqualTo("envoy");
   }
 
   @Test
