@@ -1,8 +1,5 @@
 package dev.sluice.cli.init;
 
-import java.util.Set;
-import java.util.Objects;
-import java.util.Locale;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.RunSettings;
 import dev.sluice.config.model.global.Cluster;
@@ -15,7 +12,10 @@ import java.net.SocketException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;

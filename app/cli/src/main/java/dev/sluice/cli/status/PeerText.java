@@ -17,9 +17,10 @@ public final class PeerText {
   private PeerText() {}
 
   /** The lines; {@code wide}: with counters. */
-  public static String of(List<StatusReport.Peer> peers, Instant now, boolean wide) {
+  public static String of(StatusReport report, Instant now, boolean wide) {
     var table = new TextTable("  ");
-    for (StatusReport.Peer peer : peers) {
+    boolean hasServices = !StatusText.onlyMovesAddresses(report);
+    for (StatusReport.Peer peer : report.peers()) {
       PeerState state = peer.state();
       table.row(
           state == null || state.name() == null
@@ -27,7 +28,7 @@ public final class PeerText {
               : state.name() + " (" + peer.address() + ")",
           state == null ? ways(peer) : state.text(),
           state == null || state.version() == null ? "" : "sluice " + state.version(),
-          state == null ? "" : services(state),
+          state == null ? "" : services(state, hasServices),
           wide ? some("received ", peer.taking().connections(), "") : "",
           wide ? some("sent ", peer.giving().connections(), "") : "",
           some("", peer.unknown(), " of services that are not here"),
@@ -65,9 +66,9 @@ public final class PeerText {
     return way.state() == WayState.IN_STEP ? "in step" : way(way);
   }
 
-  private static String services(PeerState state) {
+  private static String services(PeerState state, boolean hasServices) {
     return switch (state.services()) {
-      case SAME -> state.site() == null ? "same services" : "no drift";
+      case SAME -> !hasServices ? "" : state.site() == null ? "same services" : "no drift";
       case DIFFERENT ->
           state.drifted() == 1 ? "1 service differs" : state.drifted() + " services differ";
       default -> state.sync() == SyncState.IN_SYNC ? "services not compared" : "";

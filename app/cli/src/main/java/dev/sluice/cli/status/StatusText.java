@@ -54,12 +54,12 @@ public final class StatusText {
     if (!trouble.isEmpty()) {
       section(out, "Trouble", trouble);
     }
-    if (report.announce() == null || !report.vrrp().isEmpty()) {
-      section(out, "VRRP", vrrp.section());
-    }
     String programs = ProgramText.of(report);
     if (!programs.isEmpty()) {
       section(out, "Programs", programs);
+    }
+    if (report.announce() == null || !report.vrrp().isEmpty()) {
+      section(out, "VRRP", vrrp.section());
     }
     if (report.announce() != null) {
       section(out, "Announced", AnnounceText.status(report.announce(), now));
@@ -77,11 +77,14 @@ public final class StatusText {
       section(out, "BFD", bfd());
     }
     if (!report.peers().isEmpty()) {
-      section(out, "Peers", PeerText.of(report.peers(), now, wide));
+      section(out, "Peers", PeerText.of(report, now, wide));
     }
-    to.print(out.append("\nServices\n"));
-    services.print(to);
-    out.setLength(0);
+    boolean forwards = !onlyMovesAddresses(report);
+    if (forwards) {
+      to.print(out.append("\nServices\n"));
+      services.print(to);
+      out.setLength(0);
+    }
     if (!report.sources().isEmpty()) {
       section(out, "Server discovery", sources());
     }
@@ -89,11 +92,22 @@ public final class StatusText {
       section(
           out, "Runtime overrides", services.overrides() + BlockText.count(report.blockCount()));
     }
-    section(out, "Forwarding", plane());
+    if (forwards) {
+      section(out, "Forwarding", plane());
+    }
     if (!report.scripts().isEmpty()) {
       section(out, "Scripts", scripts());
     }
     to.print(out);
+  }
+
+  /** Whether the director has VRRP instances and nothing to forward, as in front of a proxy. */
+  static boolean onlyMovesAddresses(StatusReport report) {
+    return !report.vrrp().isEmpty()
+        && report.plane().kind() == PlaneType.NONE
+        && !report.plane().failed()
+        && report.kubernetes() == null
+        && report.services().isEmpty();
   }
 
   /** The lines of one of {@link GetVerb#OBJECTS}. */

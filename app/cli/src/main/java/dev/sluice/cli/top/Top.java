@@ -239,8 +239,7 @@ final class Top {
 
   private static String problems(StatusReport head, Instant now) {
     String trouble = TroubleText.of(head, now, true);
-    String peers =
-        head.peers().isEmpty() ? "" : "\nPeers\n" + PeerText.of(head.peers(), now, false);
+    String peers = head.peers().isEmpty() ? "" : "\nPeers\n" + PeerText.of(head, now, false);
     return ((trouble.isEmpty() ? "  none\n" : trouble) + peers).stripTrailing();
   }
 

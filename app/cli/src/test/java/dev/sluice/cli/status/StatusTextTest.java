@@ -271,6 +271,22 @@ public class StatusTextTest {
             """);
   }
 
+  @Test
+  void aProxyPairShowsItsProgramFirstAndNothingAboutForwarding() {
+    String json =
+        Api.toJson(REPORT)
+            .replace("\"services\":[{", "\"services\":[],\"ignored\":[{")
+            .replace("\"xdp\"", "\"none\"")
+            .replace(
+                "\"trackers\":[]",
+                """
+                "trackers":[{"kind":"program","name":"nginx","standing":"down","evidence":""}]\
+                """);
+    assertThat(text(new StatusText(Api.from(StatusReport.class, json), NOW, false)))
+        .containsSubsequence("nginx  down here", "priority 90 of 110")
+        .doesNotContain("Services", "Forwarding");
+  }
+
   /** The report with a JSON value for a field of each server. */
   public static StatusReport withServers(String field, String value) {
     String name = "\"" + field + "\":";
