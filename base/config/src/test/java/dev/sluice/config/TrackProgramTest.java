@@ -50,7 +50,8 @@ final class TrackProgramTest {
     assertThat(checks(FILE)).extracting(c -> c.tcpTarget().port()).containsExactly(80, 443);
     var check = (Checker.Tcp) checks(FILE).getFirst();
     assertThat(check.connection().address()).isEqualTo(InetAddress.ofLiteral("192.0.2.12"));
-    assertThat(check.anyAnswer().virtual()).containsExactly(InetAddress.ofLiteral("192.0.2.10"));
+    assertThat(check.virtual()).containsExactly(InetAddress.ofLiteral("192.0.2.10"));
+    assertThat(check.halfOpen()).isTrue();
     Checker.Pace pace = check.pace();
     Duration pauses = pace.delayBeforeRetry().multipliedBy(pace.retry());
     Duration timeouts = check.connection().timeout().multipliedBy(pace.retry() + 1L);
@@ -77,7 +78,7 @@ final class TrackProgramTest {
   @Test
   void theExpansionMeansTheSame() {
     String expanded = ConfigFile.ofText("x", FILE).expand(LB2);
-    assertThat(expanded).contains("any_answer", "address 192.0.2.12", "fast_release on");
+    assertThat(expanded).contains("half_open", "address 192.0.2.12", "fast_release on");
     assertThat(ConfigurationChanges.allBetween(clean(FILE), clean(expanded)))
         .containsExactly("cluster removed");
   }

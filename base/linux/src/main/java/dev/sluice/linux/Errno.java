@@ -35,6 +35,7 @@ public final class Errno {
   public static final int ENOSYS = 38;
   public static final int EBADF = 9;
   public static final int ENOMEM = 12;
+  public static final int ESTALE = 116;
 
   /**
    * Whether a call that needs no permission is unknown to the kernel, or to a container's filter,

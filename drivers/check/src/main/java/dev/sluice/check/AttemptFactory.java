@@ -14,6 +14,7 @@ import dev.sluice.linux.socket.ConnectedDatagram;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
 
 /** Makes the attempt of a checker: which protocol, over which socket. */
 final class AttemptFactory {
@@ -22,18 +23,26 @@ final class AttemptFactory {
   /**
    * Makes the next try.
    *
+   * @param history null unless it is a half-open check of a tracked program
    * @param url the index of the URL or mail host to ask
    * @param number identifies its echo request
    */
   static Attempt of(
-      CheckResources tools, CheckDefinition definition, TlsSession session, int url, int number) {
+      CheckResources tools,
+      CheckDefinition definition,
+      TlsSession session,
+      ListenerAttempt.@Nullable History history,
+      int url,
+      int number) {
     EventLoop loop = tools.loop();
     return switch (definition.checker()) {
       case Checker.Tcp tcp -> {
-        Checker.AnyAnswer answer = tcp.anyAnswer();
-        yield answer == null || answer.virtual().isEmpty()
+        if (history != null) {
+          yield new ListenerAttempt(tools, tcp, history);
+        }
+        yield tcp.virtual().isEmpty()
             ? new ConnectionAttempt(loop, tools.scratch(), tcp)
-            : new ProgramAttempt(loop, tools.scratch(), tcp, answer.virtual());
+            : new ProgramAttempt(loop, tools.scratch(), tcp);
       }
       case Checker.Http http -> new WebAttempt(loop, tools, http, http.urls().get(url), session);
       case Checker.Greeting greeting -> GreetingAttempts.attempt(loop, tools, greeting, session);

@@ -229,6 +229,7 @@ public final class CheckEngine implements AutoCloseable {
         reconcile(Map.of());
         tools.files().close();
         tools.workers().close();
+        tools.listeners().close();
         tools.scratch().path().close();
       } finally {
         loop.stop();

@@ -16,6 +16,7 @@ final class CheckResources {
   private final SharedAnswers shared = new SharedAnswers();
   private final StartLatency lateness = new StartLatency();
   private final Doubts doubts = new Doubts();
+  private final ListenerTable listeners = new ListenerTable();
 
   CheckResources(EventLoop loop, CheckLimits limits, CheckListener listener) {
     this.loop = loop;
@@ -47,6 +48,10 @@ final class CheckResources {
 
   HandshakeThreads workers() {
     return workers;
+  }
+
+  ListenerTable listeners() {
+    return listeners;
   }
 
   TlsContexts tls() {

@@ -101,7 +101,7 @@ final class ConnectionAttempt extends LoopAttempt {
   ConnectionAttempt(EventLoop loop, SharedBuffer scratch, Checker.Tcp check) {
     this(loop, scratch, check.connection(), null, Long.MAX_VALUE / 4);
     halfOpen = check.halfOpen();
-    anyAnswer = check.anyAnswer() != null;
+    anyAnswer = check.anyAnswer();
   }
 
   @Override

@@ -8,8 +8,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A few threads for asymmetric cryptography, which would hold up the loop. They end when they have
- * nothing to do. The gate limits how much work can wait for them.
+ * A few threads for asymmetric cryptography and for reading /proc, which would hold up the loop.
+ * They end when they have nothing to do. The gate limits how much work can wait for them.
  */
 final class HandshakeThreads implements AutoCloseable {
   private static final int MOST = 4;

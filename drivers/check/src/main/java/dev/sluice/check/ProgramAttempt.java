@@ -25,22 +25,19 @@ final class ProgramAttempt extends LoopAttempt {
 
   private final SharedBuffer scratch;
   private final Checker.Tcp check;
-  private final List<InetAddress> virtual;
   private final int port;
   private @Nullable Attempt current;
 
-  ProgramAttempt(
-      EventLoop loop, SharedBuffer scratch, Checker.Tcp check, List<InetAddress> virtual) {
+  ProgramAttempt(EventLoop loop, SharedBuffer scratch, Checker.Tcp check) {
     super(loop);
     this.scratch = scratch;
     this.check = check;
-    this.virtual = virtual;
     this.port = check.connection().port();
   }
 
   @Override
   void begin() {
-    ask(check, virtual);
+    ask(check, check.virtual());
   }
 
   private void ask(Checker.Tcp at, List<InetAddress> otherwise) {
@@ -73,7 +70,7 @@ final class ProgramAttempt extends LoopAttempt {
     for (InetAddress vip : bound) {
       if (NetworkInterface.getByInetAddress(vip) != null) {
         var to = new Checker.Connection(vip, port, null, 0, null, 0, check.connection().timeout());
-        ask(new Checker.Tcp(to, false, check.pace(), check.anyAnswer()), List.of());
+        ask(new Checker.Tcp(to, false, check.pace(), true, List.of()), List.of());
         return;
       }
     }

@@ -34,6 +34,7 @@ final class RunningCheck implements Gate.Waiter, CheckCycle.Driver {
 
   private boolean inside;
   private final TlsSession session;
+  private final ListenerAttempt.@Nullable History listener;
   private @Nullable Attempt attempt;
 
   /**
@@ -57,6 +58,7 @@ final class RunningCheck implements Gate.Waiter, CheckCycle.Driver {
             checker, before == null ? null : before.cycle, this, tools.listener(), tools.doubts());
     this.timer = tools.loop().timer(cycle::onDue);
     this.session = overTls(checker) ? new TlsSession() : TlsSession.NONE;
+    this.listener = ListenerAttempt.History.of(checker);
   }
 
   void start() {
@@ -185,7 +187,7 @@ final class RunningCheck implements Gate.Waiter, CheckCycle.Driver {
     tools.began(cycle.isExtraTry() ? 0 : System.nanoTime() - timer.deadlineNanos());
     Attempt next;
     try {
-      next = AttemptFactory.of(tools, definition, session, url, (int) cycle.runs());
+      next = AttemptFactory.of(tools, definition, session, listener, url, (int) cycle.runs());
     } catch (RuntimeException | Error e) {
       ended(Attempt.End.broken(e, 0));
       return;

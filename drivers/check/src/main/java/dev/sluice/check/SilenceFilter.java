@@ -16,9 +16,7 @@ final class SilenceFilter {
 
   /** Null: the check awaits no such answer. */
   static @Nullable SilenceFilter of(Checker checker) {
-    return checker instanceof Checker.Tcp tcp && tcp.anyAnswer() != null
-        ? new SilenceFilter()
-        : null;
+    return checker instanceof Checker.Tcp tcp && tcp.anyAnswer() ? new SilenceFilter() : null;
   }
 
   /** The outcome as it counts. */

@@ -27,7 +27,8 @@ class AnyAnswerTest {
         new Checker.Connection(InetAddress.ofLiteral(address), port, null, 0, null, 0, timeout),
         false,
         Checks.pace(HOUR, 0, HOUR, false),
-        new Checker.AnyAnswer(List.of(vips)));
+        true,
+        List.of(vips));
   }
 
   private CheckEngine start(Checker checker) {

@@ -59,7 +59,6 @@ final class BlockComparison {
           Authentication.None.class,
           Authentication.Pass.class,
           Authentication.Ah.class,
-          Checker.AnyAnswer.class,
           Checker.Bytes.class,
           Checker.JsonMatch.class,
           ClientCertificate.class,

@@ -52,7 +52,8 @@ public sealed interface Checker {
   /** The same check with other connections. */
   default Checker withConnections(UnaryOperator<Connection> change) {
     return switch (this) {
-      case Tcp c -> new Tcp(change.apply(c.connection()), c.halfOpen(), c.pace(), c.anyAnswer());
+      case Tcp c ->
+          new Tcp(change.apply(c.connection()), c.halfOpen(), c.pace(), c.anyAnswer(), c.virtual());
       case Http c ->
           new Http(
               change.apply(c.connection()),
@@ -233,31 +234,30 @@ public sealed interface Checker {
    * {@code TCP_CHECK}: a connection can be made.
    *
    * @param halfOpen a reset answers the server's SYN-ACK, so that its program sees nothing
-   * @param anyAnswer null: the handshake is enough
+   * @param anyAnswer we close our side without a request, and the program has to send something or
+   *     close its side, too
+   * @param virtual with one of these two options at a tracked program: the virtual addresses that
+   *     the program may listen on instead; else empty
    */
-  record Tcp(Connection connection, boolean halfOpen, Pace pace, @Nullable AnyAnswer anyAnswer)
+  record Tcp(
+      Connection connection,
+      boolean halfOpen,
+      Pace pace,
+      boolean anyAnswer,
+      @SetBy("virtual_ipaddress") List<InetAddress> virtual)
       implements Checker {
+    public Tcp {
+      virtual = List.copyOf(virtual);
+    }
+
     /** One that awaits no answer. */
     public Tcp(Connection connection, boolean halfOpen, Pace pace) {
-      this(connection, halfOpen, pace, null);
+      this(connection, halfOpen, pace, false, List.of());
     }
 
     /** One that completes the handshake. */
     public Tcp(Connection connection, Pace pace) {
       this(connection, false, pace);
-    }
-  }
-
-  /**
-   * {@code any_answer}: we close our side without a request, and the program has to send something
-   * or close its side, too.
-   *
-   * @param virtual for a program on this machine, the virtual addresses that it may listen on
-   *     instead; else empty
-   */
-  record AnyAnswer(List<InetAddress> virtual) {
-    public AnyAnswer {
-      virtual = List.copyOf(virtual);
     }
   }
 

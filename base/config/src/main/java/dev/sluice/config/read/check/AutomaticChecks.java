@@ -7,7 +7,6 @@ import static dev.sluice.config.read.check.PaceKeywords.DELAY_BEFORE_RETRY;
 import static dev.sluice.config.read.check.PaceKeywords.DELAY_LOOP;
 import static dev.sluice.config.read.check.PaceKeywords.RETRY;
 import static dev.sluice.config.read.check.PaceKeywords.RISE;
-import static dev.sluice.config.read.check.TcpCheckKeywords.ANY_ANSWER;
 import static dev.sluice.config.read.check.TcpCheckKeywords.HALF_OPEN;
 
 import dev.sluice.config.table.BlockValues;
@@ -33,23 +32,23 @@ public final class AutomaticChecks {
   }
 
   /**
-   * The check of a program. Refusals must last for 1.1 s, so that a restart of a second passes;
-   * three time-outs and the pauses stay below 3.5 s.
+   * The check of a program. It is half-open, because a TCP proxy passes every connection on to a
+   * backend. Refusals must last for 1.1 s, so that a restart of a second passes.
    */
   public static CheckerBuilder ofProgram(BlockValues program, int port, Context context) {
     var check = new CheckerBuilder(program, CheckKind.TCP, program.at);
-    check.set(ANY_ANSWER, true);
+    check.set(HALF_OPEN, true);
     String text =
         String.join(
             "\n",
             "TCP_CHECK {",
             set(check, CONNECT_PORT, port),
-            "any_answer",
+            "half_open",
             set(check, DELAY_LOOP, Duration.ofMillis(250)),
             set(check, CONNECT_TIMEOUT, Duration.ofMillis(700)),
             set(check, RETRY, 2),
             set(check, DELAY_BEFORE_RETRY, Duration.ofMillis(550)),
-            // A program that is killed closes the connection, too.
+            // A program that fails at its start may listen for a moment.
             set(check, RISE, 2),
             "}");
     context.reader().expanded().addDefault(program, text);

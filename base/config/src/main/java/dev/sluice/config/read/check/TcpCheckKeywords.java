@@ -18,7 +18,8 @@ final class TcpCheckKeywords {
           .since("sluice")
           .fromOutside()
           .meaning(
-              "Answer the server's SYN-ACK with a reset, so that its program sees no connection.");
+              "Answer the server's SYN-ACK with a reset, so that its program sees no connection."
+                  + " In a vrrp_track_program, also fail if the listening process is frozen.");
 
   static final Setting<Boolean> ANY_ANSWER =
       ROWS.value("any_answer", Types.optionalBool())
@@ -34,12 +35,13 @@ final class TcpCheckKeywords {
   /**
    * The check.
    *
-   * @param virtual as in {@link Checker.AnyAnswer}
+   * @param virtual as in {@link Checker.Tcp}
    */
   static Checker build(
       Values c, Checker.Connection connection, Checker.Pace pace, List<InetAddress> virtual) {
-    return c.get(ANY_ANSWER)
-        ? new Checker.Tcp(connection, false, pace, new Checker.AnyAnswer(virtual))
-        : new Checker.Tcp(connection, c.get(HALF_OPEN), pace);
+    boolean anyAnswer = c.get(ANY_ANSWER);
+    boolean halfOpen = c.get(HALF_OPEN) && !anyAnswer;
+    return new Checker.Tcp(
+        connection, halfOpen, pace, anyAnswer, halfOpen || anyAnswer ? virtual : List.of());
   }
 }

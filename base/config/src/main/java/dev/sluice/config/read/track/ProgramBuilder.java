@@ -42,7 +42,7 @@ public final class ProgramBuilder extends TrackerBuilder {
           .since("sluice")
           .meaning(
               "Its ports, one or more. Required. If the block has no check, each gets a TCP_CHECK"
-                  + " with any_answer; written checks connect to the first.");
+                  + " with half_open; written checks connect to the first.");
 
   private static final Setting<InetAddress> PROGRAM_ADDRESS =
       TABLE

@@ -1,0 +1,173 @@
+package dev.sluice.linux.process;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * A process that has a socket open, and what /proc says about it (proc(5)). Reading the descriptors
+ * of another user's process takes CAP_SYS_PTRACE. Not for a thread that must not wait.
+ *
+ * @param descriptor its entry in /proc/PID/fd
+ * @param target what that entry links to
+ */
+public record SocketOwner(int pid, int parent, Path descriptor, String target) {
+  private static final Path PROC = Path.of("/proc");
+
+  /** Listeners and epoll instances are opened early, and a proxy may have a million descriptors. */
+  private static final int MAX_DESCRIPTORS = 4096;
+
+  /** Where a thread sleeps in a frozen cgroup of version 2. Its state does not show that. */
+  private static final Set<String> FREEZER_FUNCTIONS = Set.of("do_freezer_trap", "get_signal");
+
+  private static final Pattern EPOLL_ENTRY =
+      Pattern.compile("tfd:.* events: +(\\p{XDigit}+) .* ino:(\\p{XDigit}+) .*");
+
+  private static final long EPOLLIN = 1;
+  private static final long EPOLLET = 1L << 31;
+
+  /**
+   * What the threads of a process have done.
+   *
+   * @param contextSwitches how often they have left a CPU
+   * @param runnable whether one is on a CPU, or waits for one
+   */
+  public record Activity(long contextSwitches, boolean runnable) {}
+
+  /** The processes that have one of these sockets open, as far as we may see them. */
+  public static List<SocketOwner> of(Set<Long> inodes) {
+    Set<String> targets =
+        inodes.stream().map(inode -> "socket:[" + inode + "]").collect(Collectors.toSet());
+    List<SocketOwner> owners = new ArrayList<>();
+    for (Path process : numberedEntries(PROC, Integer.MAX_VALUE)) {
+      for (Path descriptor : numberedEntries(process.resolve("fd"), MAX_DESCRIPTORS)) {
+        String target = linkTarget(descriptor);
+        if (targets.contains(target)) {
+          int pid = Integer.parseInt(process.getFileName().toString());
+          int parent = Integer.parseInt(status(process).getOrDefault("PPid", "0"));
+          owners.add(new SocketOwner(pid, parent, descriptor, target));
+          break;
+        }
+      }
+    }
+    return owners;
+  }
+
+  /** Whether the process still exists and has the socket open. */
+  public boolean stillOwns() {
+    return linkTarget(descriptor).equals(target);
+  }
+
+  /**
+   * Whether a signal, a debugger or the cgroup freezer has stopped it. Version 1 of the freezer
+   * looks like a wait for a disk, so such a wait counts, too.
+   */
+  public boolean isStopped() {
+    String state = status(folder()).getOrDefault("State", "");
+    return state.startsWith("T")
+        || state.startsWith("t")
+        || state.startsWith("D")
+        || FREEZER_FUNCTIONS.contains(read(folder().resolve("wchan")).strip());
+  }
+
+  /** The sum over its threads; empty if the process has ended. */
+  public Optional<Activity> activity() {
+    List<Path> threads = numberedEntries(folder().resolve("task"), Integer.MAX_VALUE);
+    long switches = 0;
+    boolean runnable = false;
+    for (Path thread : threads) {
+      Map<String, String> status = status(thread);
+      switches += Long.parseLong(status.getOrDefault("voluntary_ctxt_switches", "0"));
+      switches += Long.parseLong(status.getOrDefault("nonvoluntary_ctxt_switches", "0"));
+      runnable |= status.getOrDefault("State", "").startsWith("R");
+    }
+    return threads.isEmpty() ? Optional.empty() : Optional.of(new Activity(switches, runnable));
+  }
+
+  /**
+   * Whether it has asked epoll(7) to wake it for as long as one of these sockets is readable. An
+   * edge-triggered entry does not count, because programs keep those while they do not read.
+   */
+  public boolean polls(Set<Long> inodes) {
+    return numberedEntries(folder().resolve("fd"), MAX_DESCRIPTORS).stream()
+        .filter(fd -> linkTarget(fd).equals("anon_inode:[eventpoll]"))
+        .anyMatch(fd -> polls(folder().resolve("fdinfo").resolve(fd.getFileName()), inodes));
+  }
+
+  private static boolean polls(Path epoll, Set<Long> inodes) {
+    try (BufferedReader in = Files.newBufferedReader(epoll, StandardCharsets.ISO_8859_1)) {
+      for (String line = in.readLine(); line != null; line = in.readLine()) {
+        Matcher entry = EPOLL_ENTRY.matcher(line);
+        if (entry.matches()
+            && inodes.contains(Long.parseUnsignedLong(entry.group(2), 16))
+            && (Long.parseLong(entry.group(1), 16) & (EPOLLIN | EPOLLET)) == EPOLLIN) {
+          return true;
+        }
+      }
+    } catch (IOException _) {
+      // The process has ended.
+    }
+    return false;
+  }
+
+  private Path folder() {
+    return PROC.resolve(Integer.toString(pid));
+  }
+
+  private static Map<String, String> status(Path folder) {
+    Map<String, String> fields = new HashMap<>();
+    for (String line : read(folder.resolve("status")).split("\n", -1)) {
+      int colon = line.indexOf(':');
+      if (colon > 0) {
+        fields.put(line.substring(0, colon), line.substring(colon + 1).strip());
+      }
+    }
+    return fields;
+  }
+
+  // A process may end at any moment, so these three return nothing instead of failing.
+
+  private static List<Path> numberedEntries(Path folder, int limit) {
+    List<Path> entries = new ArrayList<>();
+    try (DirectoryStream<Path> all = Files.newDirectoryStream(folder)) {
+      for (var each = all.iterator(); each.hasNext() && entries.size() < limit; ) {
+        Path entry = each.next();
+        if (Character.isDigit(entry.getFileName().toString().charAt(0))) {
+          entries.add(entry);
+        }
+      }
+    } catch (IOException | DirectoryIteratorException _) {
+      return List.of();
+    }
+    return entries;
+  }
+
+  private static String linkTarget(Path link) {
+    try {
+      return Files.readSymbolicLink(link).toString();
+    } catch (IOException _) {
+      return "";
+    }
+  }
+
+  private static String read(Path file) {
+    try {
+      return Files.readString(file, StandardCharsets.ISO_8859_1);
+    } catch (IOException _) {
+      return "";
+    }
+  }
+}
