@@ -18,7 +18,8 @@ public final class BlockVerb implements Verb {
         "block only in this service (address or name)",
         "Drops the new connections of clients, even if 'allow' names them; existing connections"
             + " continue. It lasts until it expires or until 'sluice unblock', even across"
-            + " restarts. 'sluice get blocks' lists all blocks.");
+            + " restarts. 'sluice get blocks' lists all blocks. It applies only to virtual servers:"
+            + " block the clients of a tracked program in the firewall.");
     declareNetworks(spec);
     ServiceChangeCall.option(
         spec, "TIME", "such as 90s, 10m, 1h or 7d: when it expires (default: never)", "--for");

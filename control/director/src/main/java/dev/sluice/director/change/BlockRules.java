@@ -8,6 +8,7 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.config.model.track.TrackProgram;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.catalog.ServiceSources;
 import dev.sluice.director.cluster.Peers;
@@ -29,10 +30,16 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Which blocks a command may not make, and where those that exist have no effect. */
 public final class BlockRules {
   private static final String IPVS = "the kernel's IPVS forwards here, and cannot block clients";
+
+  private static final String NO_SERVICE =
+      "a block applies only to the clients of a virtual_server, and this director has none";
+
+  private static final String USE_FIREWALL = "drop these clients in the firewall's input chain";
 
   /** IPv4 first, so that the addresses of a network follow each other. */
   private static final Comparator<InetAddress> ORDER =
@@ -65,17 +72,25 @@ public final class BlockRules {
   /**
    * Checks the blocks of a command.
    *
+   * @return a warning if some clients would still be served, or null
    * @throws IllegalArgumentException one is refused; the message says why
    */
-  void check(List<ServiceChange> changes, boolean ipvs) {
+  @Nullable String check(List<ServiceChange> changes, boolean ipvs) {
     List<ServiceChange> blocks =
         changes.stream().filter(c -> c.operation() == ServiceChange.Operation.BLOCK).toList();
     if (blocks.isEmpty()) {
-      return;
+      return null;
     }
     if (ipvs || loader.behindFirewall()) {
       throw new IllegalArgumentException(
           IPVS + ": drop them in the firewall's input chain, which IPVS obeys; or 'lvs_plane xdp'");
+    }
+    // A daemon without any configuration may get its services next, so it only warns.
+    if (hasNoService()
+        && !running.get().vrrpInstances().isEmpty()
+        && blocks.stream().anyMatch(block -> block.force() == null)) {
+      throw new IllegalArgumentException(
+          "the block would have no effect, as " + NO_SERVICE + ": " + USE_FIREWALL);
     }
     NavigableMap<InetAddress, String> own = ownMachines();
     for (ServiceChange block : blocks) {
@@ -83,6 +98,22 @@ public final class BlockRules {
         check(BlockEditor.network(block), own);
       }
     }
+    if (hasNoService()) {
+      return "the block has no effect yet: " + NO_SERVICE;
+    }
+    List<String> programs = trackedPrograms();
+    return programs.isEmpty() || blocks.stream().allMatch(block -> block.service() != null)
+        ? null
+        : "the block has no effect on ports of %s that no virtual_server has: for those, %s"
+            .formatted(String.join(", ", programs), USE_FIREWALL);
+  }
+
+  private boolean hasNoService() {
+    return sources.isEmpty() && !running.get().hasServices();
+  }
+
+  private List<String> trackedPrograms() {
+    return running.get().trackers().programs().stream().map(TrackProgram::name).toList();
   }
 
   private static void check(Net network, NavigableMap<InetAddress, String> own) {
@@ -143,11 +174,11 @@ public final class BlockRules {
     if (sources.overrides().blocks().size() == 0) {
       return all;
     }
-    if (loader.behindFirewall()) {
+    if (loader.behindFirewall() || (hasNoService() && !trackedPrograms().isEmpty())) {
       all.add(
           ProblemCode.CHANGE_REFUSED.of(
               Subject.DIRECTOR,
-              "the stored blocks have no effect: " + IPVS,
+              "the stored blocks have no effect: " + (loader.behindFirewall() ? IPVS : NO_SERVICE),
               "move those of 'sluice get blocks' into the firewall, and 'sluice unblock' them"));
     }
     for (Peer peer : shared.scope().shared() ? peers.all() : List.<Peer>of()) {

@@ -267,7 +267,7 @@ public final class RuntimeChanges {
     ChangeScope scope = scope(request);
     Overrides before = sources.overrides();
     List<ServiceChange> changes = request.changes();
-    blockRules.check(changes, order.ipvs());
+    String ineffective = blockRules.check(changes, order.ipvs());
     ChangeRecorder.Result made =
         ChangeRecorder.change(before, changes, scope, file(), order::service, now.instant());
     made = BlockEditor.change(made, changes, file(), author(request), now.instant());
@@ -290,7 +290,9 @@ public final class RuntimeChanges {
         next,
         made.values(),
         Difference.of(before, next.overrides, file(), now.instant()),
-        warning);
+        warning == null
+            ? ineffective
+            : ineffective == null ? warning : warning + "\n" + ineffective);
   }
 
   private ChangeScope scope(ServiceChanges request) {

@@ -96,6 +96,35 @@ class BlocksTest {
   }
 
   @Test
+  void aBlockInFrontOfATrackedProgramIsNotReportedAsEffective() {
+    String proxy =
+        """
+        vrrp_track_program nginx {
+          port 443
+        }
+        vrrp_instance proxy {
+          interface eth0
+          virtual_router_id 51
+          virtual_ipaddress {
+            192.0.2.9
+          }
+          track_program {
+            nginx
+          }
+        }
+        """;
+    TestDirector onlyProxy = TestDirector.of(proxy);
+    assertThat(onlyProxy.change(block(NET)).refused()).contains("no effect", "firewall");
+    assertThat(onlyProxy.view().overrides().blocks().all()).isEmpty();
+    assertThat(onlyProxy.change(ServiceChange.block(NET, null, null, true)).note())
+        .contains("no effect");
+
+    assertThat(TestDirector.of(proxy + service()).change(block(NET)).note())
+        .contains("no effect on ports of nginx");
+    assertThat(alone.change(block(NET)).note()).isNull();
+  }
+
+  @Test
   void itExpiresAlsoWhileNoDaemonRuns() {
     alone.change(block(NET, 60));
     alone.pass(59_000);
