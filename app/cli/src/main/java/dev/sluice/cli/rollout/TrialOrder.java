@@ -110,7 +110,9 @@ final class TrialOrder {
         ? "a master cannot keep its VIPs at a new address: first run 'sluice drain director' on "
             + fault.on.name()
             + ", and change one director at a time"
-        : "add 'nopreempt' to the instances in a change before this one, and remove it afterwards";
+        : "unless the instances track a program, add 'nopreempt' to them in a change before this"
+            + " one, and remove it afterwards; otherwise accept the move with "
+            + Preflight.FORCE;
   }
 
   private static String words(Fault fault) {

@@ -16,6 +16,8 @@ import java.util.stream.Stream;
 
 /** The errors of offered files and the files that they lack here, compared with what runs. */
 final class OfferedFaults {
+  private static final String NOPREEMPT = "weight-with-nopreempt";
+
   private OfferedFaults() {}
 
   /**
@@ -60,10 +62,20 @@ final class OfferedFaults {
   private static Map<String, List<Diagnostic>> byIdentity(LoadResult loaded) {
     Set<Diagnostic> scripts = ofScripts(loaded);
     return loaded.diagnostics().stream()
-        .filter(d -> d.severity().compareTo(Diagnostic.Severity.ERROR) >= 0 || scripts.contains(d))
+        .filter(d ->
+            d.severity().compareTo(Diagnostic.Severity.ERROR) >= 0
+                || scripts.contains(d)
+                || endsFailoverOfProgram(d, loaded))
         .collect(
             Collectors.groupingBy(
                 OfferedFaults::identity, LinkedHashMap::new, Collectors.toList()));
+  }
+
+  /** Only a warning for other trackers, because keepalived's files may have that on purpose. */
+  private static boolean endsFailoverOfProgram(Diagnostic d, LoadResult loaded) {
+    return d.code().equals(NOPREEMPT)
+        && loaded.configuration().trackers().programs().stream()
+            .anyMatch(program -> d.consequence().contains(" of " + program.name() + " "));
   }
 
   /**
@@ -71,6 +83,10 @@ final class OfferedFaults {
    * value: whoever changes {@code wieght 1} to {@code wieght 0} expects an effect.
    */
   private static String identity(Diagnostic d) {
+    if (d.code().equals(NOPREEMPT)) {
+      // Its message names priorities, which may change while the fault stays the same.
+      return d.code() + " " + d.consequence();
+    }
     String identity = d.code() + " " + d.message();
     String line = d.sourceLine();
     if (!d.code().equals("unknown-keyword") || line == null || d.position() == null) {

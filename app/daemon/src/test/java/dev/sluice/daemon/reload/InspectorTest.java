@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,6 +62,27 @@ class InspectorTest {
   })
   void anErrorIsNewUnlessTheRunningFileHasItAsOften(String before, String after, int faults) {
     assertThat(newFaults(service(FIRST + before), service(FIRST + after))).hasSize(faults);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', nopreempt, '', 1",
+    "'', nopreempt_strict, '', 1",
+    "'', nopreempt, weight 0, 0",
+    "nopreempt, nopreempt;priority 160, '', 0"
+  })
+  void introducingNopreemptIsAFaultWhereItEndsTheFailoverOfAProgram(
+      String before, String after, String weight, int faults) {
+    Function<String, String> file =
+        lines ->
+            "vrrp_track_program nginx {;port 80;"
+                + weight
+                + ";};vrrp_instance web {;interface eth0;virtual_router_id 51;"
+                + lines
+                + ";virtual_ipaddress {;192.0.2.10;};track_program {;nginx;};};";
+    assertThat(newFaults(file.apply(before), file.apply(after)))
+        .hasSize(faults)
+        .allSatisfy(text -> assertThat(text).contains("remove nopreempt"));
   }
 
   @Test

@@ -144,7 +144,7 @@ public enum ProblemCode {
   INSTANCE_FLAPPING(
       WARNING,
       "A VRRP instance has failed over repeatedly in the last 15 minutes.",
-      "'sluice why instance NAME' lists the causes; preempt_delay or nopreempt keeps the address in place"),
+      "'sluice why instance NAME' lists the causes; fix the most frequent one. If the instance tracks no program, preempt_delay postpones each failback"),
   ROUTE_MISSING(
       WARNING,
       "A configured route, rule or static address is not in the kernel.",

@@ -111,7 +111,7 @@ public final class Failovers {
                         recent.getLast().cause()),
                 "'sluice why instance "
                     + instance
-                    + "' lists the causes; preempt_delay or nopreempt keeps the address in place"));
+                    + "' lists the causes; fix the most frequent one. If the instance tracks no program, preempt_delay postpones each failback"));
       }
     }
     return problems;

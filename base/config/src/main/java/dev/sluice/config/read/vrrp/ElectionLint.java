@@ -207,7 +207,7 @@ final class ElectionLint {
               + after,
           "the router with the failure wins the election",
           "remove reverse, unless a success of " + name + " indicates a problem");
-    } else if (after < before && elected.stream().noneMatch(i -> i.election().preempt())) {
+    } else if (after < before && elected.stream().noneMatch(ElectionLint::preempts)) {
       diagnostics.lint(
           term.at(),
           "weight-with-nopreempt",
@@ -218,11 +218,17 @@ final class ElectionLint {
               + " as at "
               + before,
           "the failure of " + name + " moves nothing as long as the others have nopreempt, too",
-          (config.trackers.programs.containsKey(name) ? "write weight 0" : "leave the weight out")
+          (config.trackers.programs.containsKey(name)
+                  ? "remove nopreempt, or write weight 0"
+                  : "leave the weight out")
               + ": then the failure is a FAULT, which hands over at once");
     } else if (after < before) {
       tooSmall(term, elected);
     }
+  }
+
+  private static boolean preempts(VrrpInstance instance) {
+    return instance.election().preempt() && !instance.election().nopreemptStrict();
   }
 
   private void withoutEffect(Term term, VrrpInstance instance, int before) {
