@@ -86,6 +86,20 @@ function sentences({ changes, note, peers }) {
   ];
 }
 
+/**
+ * The connections that a switchover would break. A refusal is shown when the switchover is requested.
+ * @param {string} instance
+ * @returns {Promise<import("./parts/order.js").Sentence[]>}
+ */
+async function breaking(instance) {
+  try {
+    const { connections } = await ask("/api/v1/switchover?dry_run=1", { method: "POST", body: { instance } });
+    return connections ? [{ warning: connections }] : [];
+  } catch {
+    return [];
+  }
+}
+
 /** @param {string} instance */
 export function switchOver(instance) {
   propose({
@@ -94,6 +108,7 @@ export function switchOver(instance) {
     plan: async () => [
       `Another director becomes MASTER of ${instance} and takes over its addresses as soon as it is ready.`,
       `This director does not preempt it until you run 'sluice switchover ${quoted(instance)} --back'.`,
+      ...(await breaking(instance)),
     ],
     carryOut: async () => {
       const answer = await ask("/api/v1/switchover", { method: "POST", body: { instance } });

@@ -129,7 +129,7 @@ final class EngineAnswers implements CommandTexts.Subject {
 
   /** Moves addresses to other directors, or back. */
   Answer move(Order order) {
-    Answer answer = parts.orders.carryOut(order);
+    Answer answer = parts.orders.carryOut(order, parts.vrrp.stranded());
     return order instanceof Order.DrainSite(String site, DirectorOrder given)
             && given.waits()
             && !given.back()

@@ -40,7 +40,8 @@ public final class DrainVerb implements Verb {
             + " instance cannot go, none does, and the exit status is 3. It stays on standby"
             + " until 'sluice undrain director', or until nobody else is MASTER. Announced"
             + " addresses get the class drain: routers send their clients to other"
-            + " directors, as long as there is one.",
+            + " directors, as long as there is one. Connections that end on this machine, such as"
+            + " a proxy's, break; with track_program they are reset, and --dry-run counts them.",
         "",
         "'drain site NAME', on a director of any site, does that for the announced addresses of all"
             + " directors of the site, and its addresses are down for name servers, until 'sluice undrain site NAME'.");

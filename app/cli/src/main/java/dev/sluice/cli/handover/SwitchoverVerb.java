@@ -26,7 +26,10 @@ public final class SwitchoverVerb implements Verb {
                 + " director, and waits until that director holds them.",
             "It first asks that director over connection_sync, and refuses if it is not"
                 + " ready, cannot forward, or lacks a quorum or a server that has connections"
-                + " here. No connection breaks.",
+                + " here.",
+            "Connections to a virtual_server continue. Connections that end on this machine, such"
+                + " as a proxy's, break; with track_program they are reset, and the command says"
+                + " how many.",
             "Afterwards this director stays on standby and does not preempt, whatever the"
                 + " priorities, until --back or until no other director is MASTER.")
         .footer("", "Exit status 3: it was refused, and nothing has changed.");
@@ -51,6 +54,7 @@ public final class SwitchoverVerb implements Verb {
         "--force",
         "proceed even if the other director is not ready or runs keepalived, and"
             + " report what breaks");
+    flag(spec, "--dry-run", "only report whether it would succeed, and what would break");
     Output.declare(spec);
   }
 
@@ -70,13 +74,16 @@ public final class SwitchoverVerb implements Verb {
     SwitchoverAnswer answer =
         DaemonQuestion.ask(
             context.runtime(),
-            new Request.Switchover(
-                new SwitchoverOrder(
-                    instance,
-                    to,
-                    back,
-                    line.hasMatchedOption("--force"),
-                    context.terminal().user())),
+            Request.Guarded.of(
+                new Request.Switchover(
+                    new SwitchoverOrder(
+                        instance,
+                        to,
+                        back,
+                        line.hasMatchedOption("--force"),
+                        context.terminal().user())),
+                line.hasMatchedOption("--dry-run"),
+                null),
             SwitchoverAnswer.class);
     if (output == Output.JSON) {
       context.terminal().out().println(Api.toJson(answer));
@@ -90,13 +97,13 @@ public final class SwitchoverVerb implements Verb {
 
   private static int status(SwitchoverAnswer answer) {
     return switch (answer.result()) {
-      case DONE, STAYS -> ExitCode.OK;
+      case DONE, STAYS, POSSIBLE -> ExitCode.OK;
       case REFUSED -> ExitCode.NO;
       default -> ExitCode.FAILED;
     };
   }
 
-  /** The answer in one sentence, and in a second one what a forced order breaks. */
+  /** The answer in one sentence, and in a second one what breaks. */
   static String text(SwitchoverAnswer answer, boolean back) {
     return outcome(answer, back)
         + (answer.connections() == null ? "" : "\n" + answer.connections());
@@ -116,6 +123,7 @@ public final class SwitchoverVerb implements Verb {
                   : "; this director stays on standby until 'sluice switchover "
                       + answer.instances().getFirst()
                       + " --back'");
+      case POSSIBLE -> names + (back ? " would no longer be on standby" : " would move");
       case STAYS -> names + " is no longer on standby; " + answer.reason();
       case REFUSED -> "no switchover of " + names + ": " + answer.reason();
       default -> names + ": " + answer.reason();

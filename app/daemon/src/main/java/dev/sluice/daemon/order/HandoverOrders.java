@@ -12,6 +12,7 @@ import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.loop.DirectorLoop;
+import dev.sluice.daemon.vrrp.StrandedConnections;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Order;
@@ -90,13 +91,19 @@ public final class HandoverOrders {
   }
 
   /** Has an order carried out, and waits for it; from any thread but the core's. */
-  public Answer carryOut(Order order) {
+  public Answer carryOut(Order order, StrandedConnections stranded) {
     long number = numbers.incrementAndGet();
     var outcome = new CompletableFuture<Order.Outcome>();
     waiting.put(number, outcome);
-    director.post(new Input.Ordered(number, order));
     try {
-      Order.Outcome result = CoreThread.await(outcome, CoreThread.CHANGE_MILLIS);
+      Order.Outcome result =
+          StrandedAnswers.around(
+              order,
+              stranded,
+              () -> {
+                director.post(new Input.Ordered(number, order));
+                return CoreThread.await(outcome, CoreThread.CHANGE_MILLIS);
+              });
       if (replacesRestartDrain(order, result)) {
         forgetRestartDrain();
       }

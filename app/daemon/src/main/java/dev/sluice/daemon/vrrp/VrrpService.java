@@ -58,6 +58,7 @@ public final class VrrpService implements VrrpSource, BfdService.Routers {
   private static final long APPLY_SECONDS = 30;
 
   private final VrrpTrackers trackers;
+  private final StrandedConnections stranded = new StrandedConnections(this::warn);
   private final Consumer<JournalEvent> journal;
   private final Map<String, String> causes = new ConcurrentHashMap<>();
   private final Path lastAdverts;
@@ -142,6 +143,11 @@ public final class VrrpService implements VrrpSource, BfdService.Routers {
       names.forEach((old, now) -> causes.put(now, before.getOrDefault(old, "")));
     }
     journal.accept(new JournalEvent.Vrrp(event));
+  }
+
+  /** The connections of tracked programs, which break when their VIP moves. */
+  public StrandedConnections stranded() {
+    return stranded;
   }
 
   /** Sets what keeps instances from becoming MASTER. */
@@ -278,11 +284,13 @@ public final class VrrpService implements VrrpSource, BfdService.Routers {
       }
       to = VrrpDriver.start(new Listener(), lastAdverts, table);
       to.addressPolicy(new AddressPolicy(recorded.leftBehind(), KeepalivedCompat.hasName()));
+      to.connectionReset(stranded);
       to.standingBack(standingBack.get());
       to.holds(holds);
       driver = to;
     }
     recorded.store(configuration);
+    stranded.configure(configuration);
     VrrpDriver running = to;
     // First the tracked objects, so that no instance starts without their state.
     trackers.watch(to, configuration);
@@ -341,6 +349,7 @@ public final class VrrpService implements VrrpSource, BfdService.Routers {
         withoutHandover(cause == null ? "no reason given" : String.valueOf(cause.getMessage()));
       }
       of.close();
+      stranded.close();
       recorded.clear();
     }
   }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param master the router that has the addresses now; null: not known
  * @param tookMs from our last word as MASTER to the first one of the next; null: nothing moved
  * @param reason why it was refused, or nothing moved, with the remedy; null: it moved
- * @param connections what a forced order breaks, in a sentence; null: nothing, as far as is known
+ * @param connections which connections break, in a sentence; null: nothing, as far as is known
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record SwitchoverAnswer(
@@ -45,7 +45,7 @@ public record SwitchoverAnswer(
         : null;
   }
 
-  /** The same, with what a forced order breaks. */
+  /** The same, with what the order breaks. */
   public SwitchoverAnswer with(@Nullable String breaks) {
     return new SwitchoverAnswer(result, instances, master, tookMs, reason, breaks);
   }

@@ -5,6 +5,7 @@ import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.thread.Supervisor;
+import dev.sluice.vrrp.ConnectionReset;
 import dev.sluice.vrrp.VrrpDesired;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpHolds;
@@ -131,6 +132,11 @@ public final class VrrpDriver implements AutoCloseable {
   /** To be called before the first {@link #apply}. */
   public void addressPolicy(AddressPolicy policy) {
     loop.execute(() -> engine.owners.policy = policy);
+  }
+
+  /** Has addresses wait for this before they are removed. To be called before {@link #apply}. */
+  public void connectionReset(ConnectionReset reset) {
+    loop.execute(() -> engine.keeper.delayed().resetWith(reset));
   }
 
   /** Why an instance cannot be served, in a sentence; empty: it can. */

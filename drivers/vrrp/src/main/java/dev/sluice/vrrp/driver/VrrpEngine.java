@@ -19,6 +19,7 @@ import dev.sluice.vrrp.driver.device.Ipv6Forwarding;
 import dev.sluice.vrrp.driver.device.LinkStates;
 import dev.sluice.vrrp.driver.device.LocalIgmp;
 import dev.sluice.vrrp.driver.device.PromoteSecondaries;
+import dev.sluice.vrrp.driver.kernel.DelayedRemovals;
 import dev.sluice.vrrp.driver.kernel.KernelRequests;
 import dev.sluice.vrrp.driver.kernel.MachineSubnets;
 import dev.sluice.vrrp.driver.kernel.ObjectKeeper;
@@ -37,6 +38,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -327,14 +329,9 @@ final class VrrpEngine implements AutoCloseable {
     keeper.flush(now);
     networkMonitor.scheduleUntrackedCheck();
     if (!keeper.more()) {
-      if (recordedPaths != null && host.isConfigured()) {
-        recordedPaths.keepOnly(owner -> owners.mayServe(owner, keeper));
+      if (!keeper.delayed().any()) {
+        cleanUpAfterRemovals(now);
       }
-      if (vmacs.anyToRemove()) {
-        // Removing a device takes long, and clients of an address that left it have to learn that.
-        announcer.tick(now, false);
-      }
-      vmacs.sweep();
       Runnable next;
       while ((next = afterwards.poll()) != null) {
         next.run();
@@ -350,6 +347,17 @@ final class VrrpEngine implements AutoCloseable {
     } else if (!timer.armed() || timer.deadlineNanos() != deadline) {
       timer.at(deadline);
     }
+  }
+
+  private void cleanUpAfterRemovals(long now) {
+    if (recordedPaths != null && host.isConfigured()) {
+      recordedPaths.keepOnly(owner -> owners.mayServe(owner, keeper));
+    }
+    if (vmacs.anyToRemove()) {
+      // Removing a device takes long, and clients of an address that left it have to learn that.
+      announcer.tick(now, false);
+    }
+    vmacs.sweep();
   }
 
   // --- what goes out ----------------------------------------------------------------------------
@@ -388,9 +396,16 @@ final class VrrpEngine implements AutoCloseable {
     stopping = true;
     lifecycle.stopAll();
     keeper.release(ObjectKeeper.DAEMON, "stopped");
-    do {
-      rearm();
-    } while (keeper.more());
+    // No advert is due any more, so this thread may wait for the resets of connections.
+    keeper.flush(loop.nowNanos());
+    while (keeper.more() || keeper.delayed().any()) {
+      if (!keeper.more()) {
+        LockSupport.parkNanos(DelayedRemovals.POLL_NANOS);
+      }
+      keeper.delayed().tick(loop.nowNanos());
+      keeper.flush(loop.nowNanos());
+    }
+    rearm();
     if (recordedPaths != null) {
       recordedPaths.finish();
     }

@@ -77,6 +77,7 @@ public final class ObjectKeeper {
   private final ObjectOwners claims = new ObjectOwners();
   private final HeldObjects holdings = new HeldObjects();
   private final DirtyKeys dirty = new DirtyKeys();
+  private final DelayedRemovals delayed = new DelayedRemovals(claims, holdings, dirty);
   private final PriorityQueue<Later> later =
       new PriorityQueue<>(Comparator.comparingLong(Later::atNanos));
 
@@ -106,6 +107,11 @@ public final class ObjectKeeper {
   /** Finds what others took away. */
   public Repair repair() {
     return repair;
+  }
+
+  /** The objects that stay until their connections are reset. */
+  public DelayedRemovals delayed() {
+    return delayed;
   }
 
   private final class Mending implements Repair.Hand {
@@ -274,6 +280,7 @@ public final class ObjectKeeper {
     }
     Map<KernelObject.Key, Why> whys =
         dirty.batch(holdings.paths().stream().anyMatch(SubnetRoute::isOther));
+    delayed.holdBack(whys, nowNanos);
     ObjectDifference difference = ObjectDifference.of(whys.keySet(), claims::wanted, this::held);
     List<Sent> sent = new ArrayList<>();
     for (KernelObject object : difference.go()) {
@@ -531,12 +538,15 @@ public final class ObjectKeeper {
       return 0;
     }
     Later next = later.peek();
-    return Math.min(leases.deadlineNanos(), next == null ? VrrpTimers.NONE : next.atNanos());
+    return Math.min(
+        Math.min(leases.deadlineNanos(), delayed.deadlineNanos()),
+        next == null ? VrrpTimers.NONE : next.atNanos());
   }
 
   /** Does what the time brings; {@link #flush} must follow. */
   public void tick(long nowNanos) {
     repair.examine(nowNanos);
+    delayed.tick(nowNanos);
     Later next = later.peek();
     while (next != null && next.atNanos() <= nowNanos) {
       later.remove();
