@@ -153,6 +153,24 @@ __noinline int count_for_service(__u32 service, __u32 which, int by)
 	return 0;
 }
 
+/*
+ * Two verdicts never drop a packet, so their slots in `drops` count outcomes of a service's connections instead
+ * (AttemptCounter.java): completed handshakes, and ICMP errors that its servers have sent to clients.
+ */
+static __always_inline void count_completed(__u32 service)
+{
+	if (!ASKS)
+		count_for_service(service, VERDICT_FORWARDED, 1);
+}
+
+static __always_inline void count_server_error(__u32 number)
+{
+	struct real *real = AT(reals, number);
+
+	if (real && !ASKS)
+		count_for_service(real->service, VERDICT_ICMP, 1);
+}
+
 /* Counts a dropped packet for its service. No client misses one that is withheld. */
 static __always_inline void count_drop(__u32 verdict, __u32 service)
 {

@@ -213,7 +213,7 @@ TABLE(nat_table, struct service_bucket);
 /* service number -> its rings; Java, but ring.next which the picking programs count up. */
 TABLE(services, struct service);
 
-/* service number -> its packets that were dropped, by verdict; programs, by atomics. */
+/* service number -> its packets that were dropped, by verdict, and see count_completed(); programs, by atomics. */
 struct drops {
 	__u64 packets[VERDICT_COUNT];
 };

@@ -129,10 +129,12 @@ static __always_inline void translate_quoted(struct error *e, __be32 *address, _
 
 static __always_inline void count_error(struct error *e, int back)
 {
-	if (back)
+	if (back) {
 		count_out(e->real_number, e->ip_bytes);
-	else
+		count_server_error(e->real_number);
+	} else {
 		count_in(e->real_number, e->ip_bytes);
+	}
 }
 
 /* To the server. */

@@ -125,10 +125,12 @@ static __always_inline void readdress6(struct error6 *e, struct in6_addr *field,
 
 static __always_inline void count_error6(__u32 number, struct error6 *e, int back)
 {
-	if (back)
+	if (back) {
 		count_out(number, e->ip_bytes);
-	else
+		count_server_error(number);
+	} else {
 		count_in(number, e->ip_bytes);
+	}
 }
 
 /* To the server. */

@@ -290,6 +290,8 @@ __noinline int open_conn(struct opening *o)
 		real = -VERDICT_CONTENDED;
 		goto out;
 	}
+	if (is_young(state))
+		count_completed(o->flow.service);
 counted:
 	o->opened = 1;
 	if (!ASKS && unlikely(count_connection(number) % BUSY == 0))
@@ -331,6 +333,7 @@ __noinline int promote(struct opening *o)
 				else if (!is_active(state_of(meta)))
 					move_load(number, state);
 				count_event(EVENT_PROMOTED);
+				count_completed(o->flow.service);
 				assure(o);
 			}
 		}

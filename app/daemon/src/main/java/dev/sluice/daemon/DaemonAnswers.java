@@ -122,6 +122,7 @@ final class DaemonAnswers implements DaemonApi {
       case Request.Overview(@Nullable Long since) ->
           asked(network, e -> Answer.of(e.overview(since)));
       case Request.History(@Nullable String service) -> asked(network, e -> e.history(service));
+      case Request.Traffic(int seconds) -> asked(network, e -> Answer.of(e.traffic(seconds)));
       case Request.ShowConfiguration(@Nullable String search) ->
           asked(network, e -> Answer.of(e.configuration(search)));
       case Request.Text(List<String> command) -> asked(network, e -> text(command, e));

@@ -21,6 +21,7 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.status.Overview;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.TrafficHistory;
+import dev.sluice.api.status.TrafficReport;
 import dev.sluice.api.token.Tokens;
 import dev.sluice.api.why.WhyAnswer;
 import dev.sluice.config.ConfigText;
@@ -259,6 +260,12 @@ final class EngineAnswers implements CommandTexts.Subject {
     ConfigText.Excerpt found =
         text.blocksWith(search == null ? "" : search, ActiveConfiguration.MAX_LINES);
     return new ActiveConfiguration(found.lines(), found.truncated());
+  }
+
+  /** The connection attempts on this director, with so many seconds of history. */
+  TrafficReport traffic(int seconds) {
+    return core.ask(
+        CoreThread.ANSWER_MILLIS, () -> parts.watch.traffic().report(seconds, view.names()));
   }
 
   /** The traffic of the last hour. */

@@ -25,6 +25,15 @@ public interface InspectedPlane {
     return Map.of();
   }
 
+  /**
+   * The attempts between the last two ticks, for the services that had any.
+   *
+   * @return null if this plane does not follow handshakes, so that only its counters can be used
+   */
+  default @Nullable Map<VirtualServer.Key, Attempts> attempts() {
+    return null;
+  }
+
   /** Entries that the connection table has room for. */
   default long connectionTableSize() {
     return 0;

@@ -33,6 +33,7 @@ import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.status.Overview;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.TrafficHistory;
+import dev.sluice.api.status.TrafficReport;
 import dev.sluice.api.trace.LogLines;
 import dev.sluice.api.trace.TraceAnswer;
 import dev.sluice.api.trace.WhichAnswer;
@@ -105,6 +106,7 @@ public enum Operation {
                   "service",
                   "a name, or as 192.0.2.10:80/tcp; only the busiest 200 have a history"))
           .failsWith(404)),
+  TRAFFIC("traffic", Request.Traffic.class, TrafficReport.class, Right.STATUS),
   SERVICES(
       Right.STATUS,
       Route.at(

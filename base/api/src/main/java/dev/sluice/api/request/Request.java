@@ -15,6 +15,7 @@ import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.rollout.Revision;
 import dev.sluice.api.rollout.VipProbe;
+import dev.sluice.api.status.TrafficReport;
 import dev.sluice.api.trace.TraceQuestion;
 import dev.sluice.api.trace.WhichQuestion;
 import dev.sluice.api.why.WhyAnswer;
@@ -130,6 +131,17 @@ public sealed interface Request {
   record History(@Nullable String name) implements Request {
     static History read(Fields in) {
       return new History(in.optionalText("name"));
+    }
+  }
+
+  /**
+   * The connection attempts of each service on this director, by outcome.
+   *
+   * @param seconds how much of the per-second history is wanted
+   */
+  record Traffic(int seconds) implements Request {
+    static Traffic read(Fields in) {
+      return new Traffic((int) in.unsigned("seconds", TrafficReport.MAX_HISTORY_SECONDS));
     }
   }
 

@@ -12,6 +12,7 @@ import dev.sluice.linux.netlink.RouteMonitor;
 import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.linux.netlink.XfrmPolicies;
 import dev.sluice.linux.socket.TcpProbe;
+import dev.sluice.lvs.Attempts;
 import dev.sluice.lvs.LoggedConnection;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneEvent;
@@ -131,6 +132,8 @@ public final class XdpPlane implements Plane {
 
   /** Counts tables and changes of timeouts, after which entries may expire sooner. */
   private long revision;
+
+  private Map<VirtualServer.Key, Attempts> attempts = Map.of();
 
   private Translation firewall = Translation.NONE;
   private boolean closed;
@@ -513,6 +516,11 @@ public final class XdpPlane implements Plane {
   }
 
   @Override
+  public Map<VirtualServer.Key, Attempts> attempts() {
+    return attempts;
+  }
+
+  @Override
   public Set<VirtualServer.Key> changedServices() {
     return sweep.activity().changedServices();
   }
@@ -626,6 +634,7 @@ public final class XdpPlane implements Plane {
   @Override
   public void tick() {
     var next = new Sweep.Settings(settings.timeoutsByState().clone(), settings.defend(), revision);
+    attempts = Map.of(); // a late sweep publishes nothing in this tick
     sweeper.tick(() -> sweep(next), this::swept);
     full.tick();
     tracer.tick();
@@ -673,6 +682,7 @@ public final class XdpPlane implements Plane {
 
   private void swept() {
     sweep.publish();
+    attempts = sweep.activity().attempts();
     int now = clock.now();
     int handshake = settings.timeoutsByState()[ConnectionState.SYN_RECV.number()];
     floods.tick(

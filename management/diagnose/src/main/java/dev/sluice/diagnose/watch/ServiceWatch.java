@@ -42,6 +42,7 @@ public final class ServiceWatch {
   private final ClientProblems clients;
   private final ClientSymptoms signs;
   private final DropWatch drops;
+  private final TrafficMeter traffic = new TrafficMeter();
   private final LinkWatch links;
   private final TunnelWatch tunnels;
   private ServiceTable tunnelsTable = ServiceTable.empty();
@@ -92,6 +93,7 @@ public final class ServiceWatch {
    */
   public void tick(@Nullable Plane plane) {
     long now = System.nanoTime();
+    traffic.sample(plane, view.inForce());
     vips = view.virtualAddresses();
     links.tick(view.inForce(), view.held(), adverts.senders(), now);
     probeTunnels(now);
@@ -202,6 +204,11 @@ public final class ServiceWatch {
       case FOREIGN_ENTRIES -> ProblemCode.IPVS_FOREIGN_ENTRIES.of(Subject.DIRECTOR, said);
       case NO_TIMESTAMPS -> ProblemCode.SYN_PROXY_NO_TIMESTAMPS.of(Subject.DIRECTOR, said);
     };
+  }
+
+  /** What the clients of each service get on this director. */
+  public TrafficMeter traffic() {
+    return traffic;
   }
 
   /** The local ports of servers with full NAT. */

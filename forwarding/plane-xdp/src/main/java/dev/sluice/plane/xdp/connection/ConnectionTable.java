@@ -309,6 +309,8 @@ public final class ConnectionTable {
     counter.add(state, 1);
     if (halfOpen && state.begins()) {
       counter.retries += !state.refused() && retries.isRetried(key, seen) ? 1 : 0;
+      // A client repeats its SYN after a second, which must not hide that it has waited in vain.
+      counter.pending += !state.refused() && age < times.second * 3 / 4 ? 1 : 0;
       if (counter.waiting == null) {
         counter.waiting = client(at, key, state);
       }

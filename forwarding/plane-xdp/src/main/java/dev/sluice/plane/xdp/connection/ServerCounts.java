@@ -45,6 +45,9 @@ public final class ServerCounts {
     long retries;
     @Nullable InetAddress waiting;
 
+    /** Half-open entries whose last packet is so recent that the handshake may still complete. */
+    int pending;
+
     void add(ConnectionState state, int count) {
       entries += count;
       if (state.begins()) {
@@ -69,6 +72,7 @@ public final class ServerCounts {
       halfClosed = 0;
       unanswered = 0;
       refused = 0;
+      pending = 0;
       waiting = null;
     }
   }
@@ -130,6 +134,12 @@ public final class ServerCounts {
             c.expiredRefused + c.refused,
             c.retries,
             c.waiting);
+  }
+
+  /** The handshakes that the last sweep found under way, for the thread that sweeps. */
+  public int pending(int real) {
+    Counter c = counters[real];
+    return c == null ? 0 : c.pending;
   }
 
   /** To be called by the plane's owner while no sweep runs. */

@@ -2,6 +2,7 @@ package dev.sluice.plane.xdp.growth;
 
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.lvs.Attempts;
 import dev.sluice.lvs.LoggedConnection;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneEvent;
@@ -368,6 +369,11 @@ final class GrowingPlane implements Plane {
   @Override
   public Set<VirtualServer.Key> changedServices() {
     return plane.changedServices();
+  }
+
+  @Override
+  public Map<VirtualServer.Key, Attempts> attempts() {
+    return plane.attempts();
   }
 
   @Override

@@ -82,6 +82,11 @@ public final class TrafficCounters {
     return total(real, Layout.Traffic.CONNECTIONS);
   }
 
+  /** The packets that a real server has sent through this director. */
+  public long outPackets(int real) {
+    return total(real, Layout.Traffic.OUT_PACKETS);
+  }
+
   /** The packets that clients have sent to a real server. */
   public long inPackets(int real) {
     return total(real, Layout.Traffic.PACKETS) + total(real, Layout.Traffic.FAST_PACKETS);
@@ -122,7 +127,23 @@ public final class TrafficCounters {
     return result;
   }
 
-  /** All of these together. */
+  /** The handshakes that a service's clients have completed; see {@code include/busy.h}. */
+  public long completed(int service) {
+    return serviceCounter(service, Verdict.FORWARDED);
+  }
+
+  /** The ICMP errors that a service's servers have sent to clients through this director. */
+  public long serverErrors(int service) {
+    return serviceCounter(service, Verdict.ICMP);
+  }
+
+  private long serviceCounter(int service, Verdict slot) {
+    held.collectService(service);
+    long at = (long) service * Layout.Drops.SIZE;
+    return SharedMemory.getLong(drops, at + (long) slot.number() * Long.BYTES);
+  }
+
+  /** All dropped packets of a service together. */
   public long dropped(int service) {
     held.collectService(service);
     long sum = 0;
@@ -135,9 +156,7 @@ public final class TrafficCounters {
 
   /** A service's packets that full NAT dropped for lack of a local port. */
   public long droppedWithoutPort(int service) {
-    held.collectService(service);
-    long at = (long) service * Layout.Drops.SIZE;
-    return SharedMemory.getLong(drops, at + (long) Verdict.NO_PORT.number() * Long.BYTES);
+    return serviceCounter(service, Verdict.NO_PORT);
   }
 
   private void addRetired(int service, Counters c, int sign) {

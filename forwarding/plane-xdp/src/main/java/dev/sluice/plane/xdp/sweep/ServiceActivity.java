@@ -1,6 +1,7 @@
 package dev.sluice.plane.xdp.sweep;
 
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.lvs.Attempts;
 import dev.sluice.lvs.Plane.Counters;
 import dev.sluice.lvs.Plane.Handshakes;
 import dev.sluice.plane.xdp.connection.ServerCounts;
@@ -37,6 +38,7 @@ public final class ServiceActivity {
 
   // The sweep's state.
   private final ActiveServices active = new ActiveServices();
+  private final AttemptCounter attemptCounter;
   private final @Nullable ServiceSnapshot[] byNumber;
   private final long[] opening;
   private final long[] receiving;
@@ -53,6 +55,7 @@ public final class ServiceActivity {
   private final long[] received;
 
   private Set<VirtualServer.Key> changed = Set.of();
+  private Map<VirtualServer.Key, Attempts> attempts = Map.of();
 
   ServiceActivity(
       PlaneMaps maps,
@@ -65,6 +68,7 @@ public final class ServiceActivity {
     this.main = main;
     this.embryonic = embryonic;
     streaks = maps.map(Layout.STREAKS_MAP).mmap();
+    attemptCounter = new AttemptCounter(counting, embryonic, maps.realLimit());
     byNumber = new ServiceSnapshot[maps.serviceLimit()];
     opened = new long[maps.realLimit()];
     Arrays.fill(opened, -1);
@@ -81,6 +85,7 @@ public final class ServiceActivity {
     if (now != all) {
       all = now;
       servicesChanged = true;
+      attemptCounter.retain(all);
       Arrays.fill(opening, -1);
       Arrays.fill(byNumber, null);
       all.forEach(service -> byNumber[service.number()] = service);
@@ -118,7 +123,8 @@ public final class ServiceActivity {
   }
 
   void endSweep() {
-    examined.forEach(service -> service.all().forEach(real -> takeAbandoned(real.number())));
+    examined.forEach(
+        service -> attemptCounter.count(service, takeAbandoned(service), real -> opening[real]));
     forwarded = false;
     if (servicesChanged) {
       active.look(all, counting::dropped, this::movement);
@@ -128,14 +134,20 @@ public final class ServiceActivity {
   }
 
   /** After the half-open entries were counted, so that none that moves meanwhile is missed. */
-  private void takeAbandoned(int real) {
-    long at = (long) real * Layout.Streak.SIZE;
-    if (SharedMemory.getInt(streaks, at + Layout.Streak.ABANDONED) != 0) {
-      embryonic.abandoned(
-          real,
-          SharedMemory.exchangeInt(streaks, at + Layout.Streak.ABANDONED, 0),
-          SharedMemory.exchangeInt(streaks, at + Layout.Streak.REFUSED, 0));
+  private AttemptCounter.Moves takeAbandoned(ServiceSnapshot service) {
+    long moved = 0;
+    long refused = 0;
+    for (RealView real : service.all()) {
+      long at = (long) real.number() * Layout.Streak.SIZE;
+      if (SharedMemory.getInt(streaks, at + Layout.Streak.ABANDONED) != 0) {
+        int left = SharedMemory.exchangeInt(streaks, at + Layout.Streak.ABANDONED, 0);
+        int leftRefused = SharedMemory.exchangeInt(streaks, at + Layout.Streak.REFUSED, 0);
+        embryonic.abandoned(real.number(), left, leftRefused);
+        moved += left;
+        refused += leftRefused;
+      }
     }
+    return new AttemptCounter.Moves(moved, refused);
   }
 
   private long movement(int real) {
@@ -154,6 +166,7 @@ public final class ServiceActivity {
     main.publish();
     embryonic.publish();
     changed = active.active();
+    attempts = attemptCounter.take();
     if (servicesChanged) {
       servicesChanged = false;
       System.arraycopy(opening, 0, opened, 0, opened.length);
@@ -171,6 +184,11 @@ public final class ServiceActivity {
   /** Services of which something moved between the last two sweeps. */
   public Set<VirtualServer.Key> changedServices() {
     return changed;
+  }
+
+  /** The attempts between the last two sweeps. */
+  public Map<VirtualServer.Key, Attempts> attempts() {
+    return attempts;
   }
 
   /** As {@link Plane#handshakes}. */

@@ -1,0 +1,82 @@
+package dev.sluice.api.status;
+
+import io.avaje.jsonb.Json;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The connection attempts of a service, by outcome. An attempt is counted when its outcome is
+ * known. The director keeps no state for an attempt that it drops, so a client that repeats a
+ * dropped SYN is counted again. The components from {@code denied} on are the {@link
+ * FailureReason}s.
+ *
+ * @param served the handshake was completed, or a UDP flow got a reply
+ * @param unverified forwarded to a server, with an outcome that the director cannot see
+ */
+@Json(naming = Json.Naming.LowerUnderscore)
+public record ClientCounts(
+    long served,
+    long unverified,
+    long denied,
+    long limit,
+    long noServer,
+    long refused,
+    long unanswered,
+    long other) {
+  /** No attempt. */
+  public static final ClientCounts NONE = new ClientCounts(0, 0, 0, 0, 0, 0, 0, 0);
+
+  /** All attempts, whatever their outcome. */
+  public long attempts() {
+    return served + unverified + failed();
+  }
+
+  /** The attempts that failed, for any reason. */
+  public long failed() {
+    return denied + limit + noServer + refused + unanswered + other;
+  }
+
+  /** The attempts that failed for one reason. */
+  public long failed(FailureReason reason) {
+    return switch (reason) {
+      case DENIED -> denied;
+      case LIMIT -> limit;
+      case NO_SERVER -> noServer;
+      case REFUSED -> refused;
+      case UNANSWERED -> unanswered;
+      case OTHER -> other;
+    };
+  }
+
+  /** The most frequent reason of failure, or null if nothing failed. */
+  public @Nullable FailureReason mainReason() {
+    FailureReason main = null;
+    for (FailureReason reason : FailureReason.values()) {
+      if (failed(reason) > (main == null ? 0 : failed(main))) {
+        main = reason;
+      }
+    }
+    return main;
+  }
+
+  /** The sum of both counts. */
+  public ClientCounts plus(ClientCounts more) {
+    return add(more, 1);
+  }
+
+  /** What was counted since an earlier total. */
+  public ClientCounts minus(ClientCounts earlier) {
+    return add(earlier, -1);
+  }
+
+  private ClientCounts add(ClientCounts c, int sign) {
+    return new ClientCounts(
+        served + sign * c.served,
+        unverified + sign * c.unverified,
+        denied + sign * c.denied,
+        limit + sign * c.limit,
+        noServer + sign * c.noServer,
+        refused + sign * c.refused,
+        unanswered + sign * c.unanswered,
+        other + sign * c.other);
+  }
+}

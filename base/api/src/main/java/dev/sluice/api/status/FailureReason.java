@@ -1,0 +1,28 @@
+package dev.sluice.api.status;
+
+/** Why a connection attempt failed. */
+public enum FailureReason {
+  /** An {@code allow} or {@code deny} line, or a block, excludes the client. */
+  DENIED("denied by allow, deny or a block"),
+  /** A limit of new connections, or the defence {@code drop_packet}, dropped the attempt. */
+  LIMIT("dropped by a connection limit"),
+  /** No server is up, or all are at their upper threshold. */
+  NO_SERVER("dropped for lack of a server"),
+  /** The server answered with a reset or an ICMP error. Only NAT and full NAT can see that. */
+  REFUSED("refused by the server"),
+  /** The handshake was not completed, or a UDP flow got no reply. */
+  UNANSWERED("unanswered"),
+  /** The director dropped the attempt for another reason, such as a port collision. */
+  OTHER("dropped by the director");
+
+  private final String description;
+
+  FailureReason(String description) {
+    this.description = description;
+  }
+
+  /** The reason in words, to follow a number: {@code 9/s refused by the server}. */
+  public String description() {
+    return description;
+  }
+}

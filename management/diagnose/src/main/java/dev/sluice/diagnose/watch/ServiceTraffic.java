@@ -1,0 +1,106 @@
+package dev.sluice.diagnose.watch;
+
+import dev.sluice.api.status.ClientCounts;
+import dev.sluice.api.status.TrafficReport;
+import dev.sluice.diagnose.symptom.DropVerdict;
+import dev.sluice.lvs.Attempts;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Decides the outcomes of one service's attempts, and keeps those of the last minute. */
+final class ServiceTraffic {
+  private static final int HISTORY = TrafficReport.MAX_HISTORY_SECONDS;
+
+  /** The counts by second modulo the length. Null while the last minute had no attempt. */
+  private @Nullable ClientCounts @Nullable [] history;
+
+  private ClientCounts total = ClientCounts.NONE;
+  private Visibility visibility = Visibility.HANDSHAKES;
+
+  /** Connections that were opened and have no outcome yet. */
+  private long undecided;
+
+  private long lastAttemptSecond;
+
+  /**
+   * Takes what the plane has counted in one second. Must be called each second until it returns
+   * false.
+   *
+   * @return whether the history has attempts, or outcomes are still to come
+   */
+  boolean record(long second, Attempts attempts, Visibility now) {
+    visibility = now;
+    ClientCounts counts = forwarded(attempts).plus(dropped(attempts.drops()));
+    boolean any = counts.attempts() > 0;
+    if (any) {
+      total = total.plus(counts);
+      lastAttemptSecond = second;
+      history = history == null ? new ClientCounts[HISTORY] : history;
+    }
+    if (history != null) {
+      history[(int) (second % HISTORY)] = any ? counts : null;
+      history = second - lastAttemptSecond < HISTORY ? history : null;
+    }
+    return history != null || undecided > 0;
+  }
+
+  private ClientCounts forwarded(Attempts attempts) {
+    undecided += attempts.opened();
+    return switch (visibility) {
+      case HANDSHAKES -> decide(attempts, attempts.completed(), 0, attempts.pending());
+      // Replies are not counted by flow, so each one stands for a flow that waits for its first.
+      case REPLIES ->
+          decide(attempts, Math.min(undecided, attempts.replies()), 0, attempts.opened());
+      case IPVS_NAT ->
+          decide(attempts, 0, attempts.replies() > 0 ? undecided : 0, attempts.opened());
+      case DIRECT_REPLIES, ONE_PACKET, SYN_PROXY, IPVS_DIRECT -> decide(attempts, 0, undecided, 0);
+    };
+  }
+
+  /**
+   * Counts as unanswered what is neither served, refused nor pending. Only connections of the last
+   * second can be pending. A client that succeeds later is then counted again, as served.
+   */
+  private ClientCounts decide(Attempts attempts, long served, long unverified, long pending) {
+    undecided = Math.max(0, undecided - served - unverified);
+    long refused = Math.min(undecided, attempts.refused());
+    long unanswered = Math.max(0, undecided - refused - Math.min(pending, attempts.opened()));
+    undecided -= refused + unanswered;
+    return new ClientCounts(served, unverified, 0, 0, 0, refused, unanswered, 0);
+  }
+
+  /** The other verdicts drop packets of connections that were opened, and so end as unanswered. */
+  private static ClientCounts dropped(Map<String, Long> drops) {
+    if (drops.isEmpty()) {
+      return ClientCounts.NONE;
+    }
+    return new ClientCounts(
+        0,
+        0,
+        sum(drops, DropVerdict.DENIED, DropVerdict.BLOCKED),
+        sum(drops, DropVerdict.GUARDED, DropVerdict.LIMITED, DropVerdict.DEFENDED),
+        sum(drops, DropVerdict.NO_SERVER),
+        0,
+        0,
+        sum(drops, DropVerdict.COLLISION, DropVerdict.NO_CALL));
+  }
+
+  private static long sum(Map<String, Long> drops, DropVerdict... verdicts) {
+    return Stream.of(verdicts).mapToLong(verdict -> drops.getOrDefault(verdict.label(), 0L)).sum();
+  }
+
+  ClientCounts total() {
+    return total;
+  }
+
+  Visibility visibility() {
+    return visibility;
+  }
+
+  /** The counts of one of the last 60 seconds. */
+  ClientCounts at(long second) {
+    ClientCounts counts = history == null ? null : history[(int) (second % HISTORY)];
+    return counts == null ? ClientCounts.NONE : counts;
+  }
+}

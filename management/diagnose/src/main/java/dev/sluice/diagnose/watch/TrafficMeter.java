@@ -1,0 +1,178 @@
+package dev.sluice.diagnose.watch;
+
+import dev.sluice.api.status.ClientCounts;
+import dev.sluice.api.status.TrafficReport;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.plan.NameLookup;
+import dev.sluice.lvs.Attempts;
+import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.ServiceTable;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Measures what the clients of each service get on this director: how many connection attempts are
+ * served, and how many fail for which reason. A service without attempts in the last minute costs
+ * no time. Use it on the core thread.
+ */
+public final class TrafficMeter {
+  /** How long the totals of a removed service are kept. */
+  private static final long REMOVED_SECONDS = 600;
+
+  private final Map<VirtualServer.Key, ServiceTraffic> all = new LinkedHashMap<>();
+
+  /** The services that need a sample each second. */
+  private final Set<VirtualServer.Key> active = new LinkedHashSet<>();
+
+  private final Map<VirtualServer.Key, Long> removedAt = new HashMap<>();
+
+  /** For a plane that has only counters: their values at the last sample. */
+  private final Map<VirtualServer.Key, Plane.Counters> counters = new HashMap<>();
+
+  private ServiceTable table = ServiceTable.empty();
+  private Map<VirtualServer.Key, ServiceTable.Service> services = Map.of();
+  private boolean seesHandshakes = true;
+  private long seconds;
+
+  /** Creates a meter that has counted nothing. */
+  public TrafficMeter() {}
+
+  /**
+   * Takes a sample. Call it once after each tick of the plane.
+   *
+   * @param plane null if nothing is forwarded
+   * @param current the plane's table
+   */
+  public void sample(@Nullable Plane plane, ServiceTable current) {
+    seconds++;
+    follow(current);
+    Map<VirtualServer.Key, Attempts> attempts = plane == null ? Map.of() : attempts(plane);
+    attempts.forEach((key, counted) -> {
+      if (services.containsKey(key)
+          && (counted.opened() + counted.completed() > 0 || !counted.drops().isEmpty())) {
+        all.computeIfAbsent(key, _ -> new ServiceTraffic());
+        active.add(key);
+      }
+    });
+    active.removeIf(key -> {
+      ServiceTraffic traffic = Objects.requireNonNull(all.get(key));
+      ServiceTable.Service service = services.get(key);
+      Visibility visibility =
+          service == null || plane == null
+              ? traffic.visibility()
+              : Visibility.of(service, seesHandshakes, plane.isProxying(key));
+      return !traffic.record(seconds, attempts.getOrDefault(key, Attempts.NONE), visibility);
+    });
+    removedAt
+        .entrySet()
+        .removeIf(removed ->
+            seconds - removed.getValue() > REMOVED_SECONDS && all.remove(removed.getKey()) != null);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // comparing ten thousand services would take longer
+  private void follow(ServiceTable current) {
+    if (current == table) {
+      return;
+    }
+    table = current;
+    services = HashMap.newHashMap(current.services().size());
+    current.services().forEach(service -> services.put(service.key(), service));
+    counters.keySet().retainAll(services.keySet());
+    removedAt.keySet().removeIf(services::containsKey);
+    all.keySet().stream()
+        .filter(key -> !services.containsKey(key))
+        .forEach(key -> removedAt.putIfAbsent(key, seconds));
+  }
+
+  private Map<VirtualServer.Key, Attempts> attempts(Plane plane) {
+    Map<VirtualServer.Key, Attempts> counted = plane.attempts();
+    seesHandshakes = counted != null;
+    if (counted != null) {
+      return counted;
+    }
+    Map<VirtualServer.Key, Attempts> derived = new HashMap<>();
+    for (Plane.ServiceCounters service : plane.sampledCounters(plane.changedServices())) {
+      Plane.Counters now = service.counters();
+      Plane.Counters before = counters.put(service.key(), now);
+      // The first counters may be older than this daemon, and 'ipvsadm -Z' resets them.
+      if (before != null && now.connections() >= before.connections()) {
+        long replies = Math.max(0, now.outPackets() - before.outPackets());
+        derived.put(
+            service.key(),
+            new Attempts(now.connections() - before.connections(), 0, 0, 0, replies, Map.of()));
+      }
+    }
+    return derived;
+  }
+
+  /** The number of samples so far, which is the clock of all totals. */
+  public long seconds() {
+    return seconds;
+  }
+
+  /** The services that had attempts in the last minute, including removed ones. */
+  public Set<VirtualServer.Key> services() {
+    return Collections.unmodifiableSet(active);
+  }
+
+  /** A service's attempts since the daemon started. */
+  public ClientCounts total(VirtualServer.Key service) {
+    ServiceTraffic traffic = all.get(service);
+    return traffic == null ? ClientCounts.NONE : traffic.total();
+  }
+
+  /** The sum of a service's {@link #history}. */
+  public ClientCounts recent(VirtualServer.Key service, int length) {
+    return active.contains(service)
+        ? history(service, length).stream().reduce(ClientCounts.NONE, ClientCounts::plus)
+        : ClientCounts.NONE;
+  }
+
+  /**
+   * A service's attempts in each of the last seconds, oldest first. The list is shorter than {@code
+   * length} if that exceeds a minute or the age of the daemon.
+   */
+  public List<ClientCounts> history(VirtualServer.Key service, int length) {
+    ServiceTraffic traffic = all.get(service);
+    long first = Math.max(0, seconds - Math.min(length, TrafficReport.MAX_HISTORY_SECONDS)) + 1;
+    return LongStream.rangeClosed(first, seconds)
+        .mapToObj(second -> traffic == null ? ClientCounts.NONE : traffic.at(second))
+        .toList();
+  }
+
+  /**
+   * A sentence about what this director cannot see of a service, or null if it sees all outcomes.
+   */
+  public @Nullable String blindSpot(VirtualServer.Key key) {
+    ServiceTraffic traffic = all.get(key);
+    ServiceTable.Service service = services.get(key);
+    if (service != null && !active.contains(key)) {
+      return Visibility.of(service, seesHandshakes, false).blindSpot();
+    }
+    return traffic == null ? null : traffic.visibility().blindSpot();
+  }
+
+  /** All services that have had attempts, each with {@code length} seconds of history. */
+  public TrafficReport report(int length, NameLookup names) {
+    return new TrafficReport(
+        seconds,
+        all.keySet().stream()
+            .map(key ->
+                new TrafficReport.Service(
+                    key.toString(),
+                    names.of(key, null).service(),
+                    removedAt.containsKey(key),
+                    blindSpot(key),
+                    total(key),
+                    history(key, length)))
+            .toList());
+  }
+}

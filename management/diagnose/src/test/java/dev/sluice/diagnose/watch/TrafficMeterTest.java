@@ -1,0 +1,198 @@
+package dev.sluice.diagnose.watch;
+
+import static dev.sluice.director.testing.Blocks.ONE;
+import static dev.sluice.director.testing.Blocks.VIP;
+import static dev.sluice.director.testing.Blocks.WEB;
+import static dev.sluice.director.testing.Blocks.noNames;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.status.ClientCounts;
+import dev.sluice.api.status.FailureReason;
+import dev.sluice.api.status.TrafficReport;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.lvs.Attempts;
+import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Features;
+import dev.sluice.lvs.ServiceTable.Persistence;
+import dev.sluice.lvs.ServiceTable.Scheduling;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** From a plane's counts to the outcomes of attempts, second by second. */
+class TrafficMeterTest {
+  private static final VirtualServer.Key DNS = new VirtualServer.Key(VIP, 53, Protocol.UDP);
+
+  private final TrafficMeter meter = new TrafficMeter();
+  private ServiceTable table = table(WEB, ForwardingMethod.DR);
+  private @Nullable Map<VirtualServer.Key, Attempts> attempts = Map.of();
+  private Plane.Counters counters = Plane.Counters.NONE;
+  private boolean proxying;
+
+  private final Plane plane =
+      (Plane)
+          Proxy.newProxyInstance(
+              Plane.class.getClassLoader(),
+              new Class<?>[] {Plane.class},
+              (_, method, _) ->
+                  switch (method.getName()) {
+                    case "attempts" -> attempts;
+                    case "isProxying" -> proxying;
+                    case "changedServices" -> Set.of(WEB);
+                    case "sampledCounters" ->
+                        List.of(new Plane.ServiceCounters(WEB, counters, List.of()));
+                    default -> null;
+                  });
+
+  private static ServiceTable table(VirtualServer.Key key, ForwardingMethod method) {
+    return new ServiceTable(
+        List.of(
+            new ServiceTable.Service(
+                key,
+                Scheduling.of("rr"),
+                Persistence.NONE,
+                Features.NONE,
+                List.of(new ServiceTable.Real(ONE, 1, method)))));
+  }
+
+  private void pass(int seconds, VirtualServer.Key service, Attempts each) {
+    attempts = Map.of(service, each);
+    IntStream.range(0, seconds).forEach(_ -> meter.sample(plane, table));
+  }
+
+  private static Attempts tcp(long opened, long completed, long refused, long pending) {
+    return new Attempts(opened, completed, refused, pending, 0, Map.of());
+  }
+
+  private static Attempts udp(long flows, long replies) {
+    return new Attempts(flows, 0, 0, 0, replies, Map.of());
+  }
+
+  @Test
+  void handshakesThatAreUnderWayAreNoFailures() {
+    pass(1, WEB, tcp(1000, 920, 0, 80));
+    pass(10, WEB, tcp(1000, 1000, 0, 80));
+    pass(1, WEB, tcp(0, 80, 0, 0));
+    assertThat(meter.total(WEB)).isEqualTo(new ClientCounts(11_000, 0, 0, 0, 0, 0, 0, 0));
+  }
+
+  @Test
+  void repeatedSynsDelayAFailureByOneSecondAtMost() {
+    pass(2, WEB, tcp(10, 0, 0, 50));
+    assertThat(meter.total(WEB).unanswered()).isEqualTo(10);
+    pass(1, WEB, tcp(0, 0, 0, 50));
+    assertThat(meter.total(WEB).unanswered()).isEqualTo(20);
+  }
+
+  @Test
+  void lateSuccessesDoNotHideTheNextOutage() {
+    pass(5, WEB, tcp(10, 0, 0, 0));
+    pass(1, WEB, tcp(0, 50, 0, 0));
+    pass(1, WEB, tcp(10, 0, 4, 0));
+    assertThat(meter.recent(WEB, 1)).isEqualTo(new ClientCounts(0, 0, 0, 0, 0, 4, 6, 0));
+  }
+
+  @Test
+  void aSynFloodLeavesTheServedRateAsItIs() {
+    pass(5, WEB, tcp(100_010, 10, 0, 4000));
+    assertThat(meter.recent(WEB, 5).served()).isEqualTo(50);
+  }
+
+  @Test
+  void dropsAreSortedByReason() {
+    var drops =
+        Map.of(
+            "denied",
+            1L,
+            "blocked",
+            2L,
+            "guarded",
+            10L,
+            "limited",
+            20L,
+            "no_server",
+            100L,
+            "collision",
+            1000L,
+            "unsolicited",
+            7L,
+            "too_big",
+            7L);
+    pass(1, WEB, new Attempts(0, 0, 0, 0, 0, drops));
+    assertThat(meter.total(WEB)).isEqualTo(new ClientCounts(0, 0, 3, 30, 100, 0, 0, 1000));
+    assertThat(meter.total(WEB).mainReason()).isEqualTo(FailureReason.OTHER);
+  }
+
+  @Test
+  void udpByNatIsJudgedByReplies() {
+    table = table(DNS, ForwardingMethod.NAT);
+    pass(3, DNS, udp(10, 500));
+    pass(3, DNS, udp(10, 0));
+    pass(1, DNS, udp(0, 0));
+    assertThat(meter.total(DNS)).isEqualTo(new ClientCounts(30, 0, 0, 0, 0, 0, 30, 0));
+    assertThat(meter.blindSpot(DNS)).isNull();
+  }
+
+  @Test
+  void udpByDirectRoutingIsUnverifiedAndSaysHowToCheck() {
+    table = table(DNS, ForwardingMethod.DR);
+    pass(3, DNS, udp(10, 0));
+    assertThat(meter.total(DNS)).isEqualTo(new ClientCounts(0, 30, 0, 0, 0, 0, 0, 0));
+    assertThat(meter.blindSpot(DNS)).contains("cannot see", "tcpdump");
+  }
+
+  @Test
+  void handshakesOfTheSynProxyAreUnverified() {
+    proxying = true;
+    pass(1, WEB, tcp(10, 10, 0, 0));
+    assertThat(meter.total(WEB)).isEqualTo(new ClientCounts(0, 10, 0, 0, 0, 0, 0, 0));
+  }
+
+  @Test
+  void ipvsShowsOnlyWhetherNatServersAnswerAtAll() {
+    attempts = null;
+    table = table(WEB, ForwardingMethod.NAT);
+    long[][] connectionsAndReplies = {{500, 900}, {510, 930}, {520, 930}, {520, 930}};
+    for (long[] totals : connectionsAndReplies) {
+      counters = new Plane.Counters(totals[0], 0, totals[1], 0, 0);
+      meter.sample(plane, table);
+    }
+    assertThat(meter.total(WEB)).isEqualTo(new ClientCounts(0, 10, 0, 0, 0, 0, 10, 0));
+    assertThat(meter.blindSpot(WEB)).contains("IPVS");
+  }
+
+  @Test
+  void theHistoryEndsNowAndAnIdleServiceIsNoLongerSampled() {
+    pass(1, WEB, tcp(3, 3, 0, 0));
+    pass(2, WEB, Attempts.NONE);
+    assertThat(meter.history(WEB, 60)).extracting(ClientCounts::served).containsExactly(3L, 0L, 0L);
+    pass(58, WEB, Attempts.NONE);
+    assertThat(meter.services()).isEmpty();
+    assertThat(meter.history(WEB, 60)).hasSize(60).containsOnly(ClientCounts.NONE);
+    assertThat(meter.total(WEB).served()).isEqualTo(3);
+  }
+
+  @Test
+  void aRemovedServiceStaysReadableForTenMinutesAndContinuesIfItReturns() {
+    ServiceTable before = table;
+    pass(1, WEB, tcp(3, 3, 0, 0));
+    table = ServiceTable.empty();
+    pass(590, WEB, Attempts.NONE);
+    assertThat(meter.report(0, noNames()).services())
+        .singleElement()
+        .matches(TrafficReport.Service::removed);
+    table = before;
+    pass(20, WEB, tcp(1, 1, 0, 0));
+    assertThat(meter.total(WEB).served()).isEqualTo(23);
+    table = ServiceTable.empty();
+    pass(610, WEB, Attempts.NONE);
+    assertThat(meter.report(0, noNames()).services()).isEmpty();
+  }
+}
