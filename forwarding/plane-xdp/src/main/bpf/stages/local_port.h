@@ -88,6 +88,16 @@ static __always_inline int is_port_at(struct outgoing *o, const struct given_por
 }
 
 /*
+ * The SYN proxy takes a server's SYN-ACK for a repetition until a side has ended the connection. That end may never
+ * have passed here, as in a takeover. So a SYN that is no copy of the client's first one counts as its reset, too.
+ */
+static __always_inline void note_unseen_end(struct local_port *at, struct proxied_port *proxied, struct outgoing *o)
+{
+	if (proxy_state(proxied) == PROXY_OPEN && !either_has_ended(at) && o->first + 1 != at->first)
+		note_client_end(at, o->first + at->sequence - at->header - 2, o->flow.now);
+}
+
+/*
  * A client that opens a connection once more from the same port goes on above the numbers of the last one. Anybody can
  * forge a reset and a SYN, so the numbers stay until the server has ended the old connection, or accepts the new one
  * (begin_by_server).
@@ -98,7 +108,10 @@ static __always_inline void begin_again(struct outgoing *o, struct holder *h)
 	struct proxied_port *proxied = o->local & GIVEN_PROXIED ? AT(proxied_ports, o->place) : 0;
 	int proven = o->event == EV_SYN && is_proven(&o->flow);
 
-	if (!at || o->event != EV_SYN || !(either_has_ended(at) || proven || pace_of(at, o->real) & ~o->local))
+	if (!at || o->event != EV_SYN)
+		return;
+	note_unseen_end(at, proxied, o);
+	if (!(either_has_ended(at) || proven || pace_of(at, o->real) & ~o->local))
 		return;
 	if (proven || server_has_ended(at) || proxy_state(proxied) == PROXY_WAITING) {
 		begin_connection(at, o);

@@ -10,7 +10,7 @@
  *   any           -> NONE     bypass_proxy(): a connection begins with the client's own SYN
  *   any           -> WAITING  await_server(): it begins with the answer to our cookie
  *   WAITING       -> OPEN     connect_sides(): the server's SYN-ACK for our SYN
- *   WAITING, OPEN -> OPEN     begin_by_server(): a SYN-ACK after a FIN or reset, which goes to the client as it is
+ *   WAITING, OPEN -> OPEN     begin_by_server(): a SYN-ACK after a FIN, a reset or a new SYN; the client gets it as it is
  */
 #ifndef SLUICE_PORT_PROXY_H
 #define SLUICE_PORT_PROXY_H

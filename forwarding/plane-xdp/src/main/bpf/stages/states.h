@@ -44,7 +44,8 @@ enum side {
 /*
  * The kernel's tcp_states, by side, state and event: rst, syn, fin, ack, none of them. But what a client
  * sends may be forged, as nobody here knows its sequence numbers: a closed connection that goes on lives, and
- * no packets of a client alone lead to TIME_WAIT, from where a SYN gets another server.
+ * no packets of a client alone lead to TIME_WAIT, from where a SYN gets another server. A server's SYN-ACK
+ * makes an established entry NEW: the entry was stale, and sync has to send the new connection's numbers.
  */
 const __u8 next_state[2 * SECURE][TCP_STATES][8] = {
 	[SIDE_ONLY] = {
@@ -64,7 +65,7 @@ const __u8 next_state[2 * SECURE][TCP_STATES][8] = {
 		[SA] = { SR, SR, CW, EN, CL }, [EN] = { CL, EN, CW, EN, CL },
 	},
 	[SIDE_SERVER] = {
-		[NO] = { CL, SS, TW, EN, CL }, [ES] = { CL, ES, FW, ES, CL },
+		[NO] = { CL, SS, TW, EN, CL }, [ES] = { CL, EN, FW, ES, CL },
 		[SS] = { SS, SS, SS, SS, CL }, [SR] = { CL, SR, TW, EN, CL },
 		[FW] = { CL, SS, FW, FW, CL }, [TW] = { TW, SS, TW, TW, CL },
 		[CL] = { CL, SS, CL, CL, CL }, [CW] = { CL, SS, TW, CW, CL },
@@ -88,7 +89,7 @@ const __u8 next_state[2 * SECURE][TCP_STATES][8] = {
 		[SA] = { CL, SA, SA, SA, CL }, [EN] = { CL, EN, CW, EN, CL },
 	},
 	[SECURE + SIDE_SERVER] = {
-		[NO] = { CL, SS, TW, EN, CL }, [ES] = { CL, ES, FW, ES, CL },
+		[NO] = { CL, SS, TW, EN, CL }, [ES] = { CL, EN, FW, ES, CL },
 		[SS] = { SS, SS, SS, SS, CL }, [SR] = { CL, SA, TW, EN, CL },
 		[FW] = { CL, SS, FW, FW, CL }, [TW] = { TW, SS, TW, TW, CL },
 		[CL] = { CL, SS, CL, CL, CL }, [CW] = { CL, SS, TW, CW, CL },

@@ -188,6 +188,40 @@ class PortStatesTest {
     assertThat(broken).isEmpty();
   }
 
+  /** The connection has ended unseen, as it does at another director during a takeover. */
+  @Test
+  void aStaleEntryBlocksNoNewConnection() {
+    List<String> blocked = new ArrayList<>();
+    run((plane, _) -> {
+      int port = 4000;
+      for (Kind kind : Kind.values()) {
+        port++;
+        serve(plane, kind);
+        plane.rig.forgetConnections();
+        for (int round = 0; round < 3; round++) {
+          var connection = new PortConnection(plane.syn(1, port, 100 + ((long) round << 29)));
+          connection.play(plane::sendOrHandUp, Event.CLIENT_SYN);
+          if (kind.proxied && round == 0) {
+            connection.play(plane::sendOrHandUp, Event.CLIENT_ACK);
+          }
+          connection.play(
+              plane::sendOrHandUp,
+              List.of(Event.SERVER_SYN_ACK, Event.CLIENT_DATA, Event.SERVER_DATA));
+          String header = kind.tells == ClientAddress.PROXY_V1 ? connection.header() : "";
+          if (!(header + connection.client.sent).contentEquals(connection.server.received)
+              || connection.client.received.isEmpty()) {
+            blocked.add(
+                "%s, connection %d: the server got '%s', the client '%s'"
+                    .formatted(
+                        kind, round, connection.server.received, connection.client.received));
+          }
+          plane.pass(6);
+        }
+      }
+    });
+    assertThat(blocked).isEmpty();
+  }
+
   @Test
   void aClientReconnectsThoughNeitherSideHasClosed() {
     run((plane, _) -> {

@@ -206,6 +206,38 @@ class RecordsTest {
     });
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"NAT", "FULLNAT"})
+  void aConnectionOnAStaleEntryOfTheSynProxyOpensAndSurvivesATakeover(ForwardingMethod method) {
+    run(r -> {
+      Features proxied = Features.NONE.withSynProxy(SynProxy.ON);
+      r.apply(table("rr", Persistence.NONE, proxied, servers(method, ClientAddress.HIDDEN)));
+      long cookie = Segment.of(r.forward(r.master, r.request(1, SYN, 0))).sequence();
+      Segment call = Segment.of(r.forward(r.master, r.request(1, ACK, cookie + 1)));
+      byte[] _ = r.forward(r.master, call.answer(500, call.sequence() + 1, SYN | ACK));
+      r.master.plane.setClock(1001);
+      byte[] _ = r.forward(r.master, r.request(1, ACK, cookie + 1, DATA));
+      ConnectionStore store = r.master.plane.connectionStore();
+      long before = store.look();
+      var _ = r.backup.plane.connectionStore().enter(store.changed(0, 0).connections());
+
+      r.master.plane.setClock(1010);
+      r.backup.plane.setClock(1010);
+      Segment again = r.request(1, SYN, 0).next(70_000, 0, SYN);
+      Segment syn = Segment.of(r.forward(r.master, again));
+      Segment synAck = syn.answer(9000, syn.sequence() + 1, SYN | ACK);
+      assertThat(Segment.of(r.forward(r.master, synAck)))
+          .extracting(Segment::flags, Segment::sequence, Segment::acknowledges)
+          .containsExactly(SYN | ACK, 9000L, 70_001L);
+
+      long _ = store.look();
+      var _ = r.backup.plane.connectionStore().enter(store.changed(before, 0).connections());
+      Segment data = again.next(70_001, 9001, ACK, DATA);
+      assertThat(Segment.of(r.forward(r.backup, data)).acknowledges()).isEqualTo(9001);
+      assertThat(r.records()).hasSize(2);
+    });
+  }
+
   @Test
   void aCookieIsValidAtEveryDirectorWithTheKey() {
     run(r -> {
