@@ -8,7 +8,8 @@
  * verdicts: none
  *
  * A connection may come several times, as packets go on while the old tables are read: the newest version
- * counts. Another director's times have gone through a network, so its word counts within half a second.
+ * counts. Another director's times have gone through a network, so its copy of a connection may look half a second
+ * older than the entry that it replaces.
  * Only another director's connections evict entries of the main table (make_room.h); its handshakes evict the
  * oldest ones.
  */
@@ -51,14 +52,22 @@ static __always_inline int is_orphan(struct conn *c, __u32 meta, __u32 now)
 	return state_of(meta) == ST_CLOSE && (__s32)(READ(c->seen) - now) > SKEW;
 }
 
+/*
+ * The slack for a copy of another connection from the same client port, which has another server or local port. It
+ * covers the rounding of times, and no more: the copy of an end must not replace the client's next connection.
+ */
+#define ROUNDING_SLACK (config.settle / 16)
+
 /* 0: this table has an entry of the flow that is as new; an older one is deleted. */
-static __always_inline int gives_way(enum table table, struct flow *f, __u32 slack)
+static __always_inline int gives_way(enum table table, struct flow *f, const struct migrated_conn *h, __u32 slack)
 {
 	__u32 meta;
 	struct conn *c = find_conn(table, f, &meta);
 
 	if (!c)
 		return 1;
+	if (slack && (meta & REAL_MASK) != h->real && !is_template(h->state))
+		slack = ROUNDING_SLACK;
 	if ((__s32)(f->since + slack - READ(c->seen)) <= 0 && !is_orphan(c, meta, f->now))
 		return 0;
 	delete_conn(c, f->key);
@@ -120,22 +129,25 @@ static __always_inline int is_handshake(const struct migrated_conn *h)
 }
 
 /*
- * How much newer than its connection's end a copy may look. It carries an age, so its time in the link's queue makes
- * it younger. In a handover, peers send our own handshakes of the last 4 s back, behind their whole table.
+ * How much newer than its connection's end a copy may look. Earlier releases do not date their copies, so the time in
+ * the link's queue makes those younger. In a handover, peers send our own handshakes of the last 4 s back, behind their
+ * whole table. At other times, the copy of an established connection has to be older than the end to be ignored.
  */
 static __always_inline __s32 lag_of(const struct migrated_conn *h)
 {
-	return config.settle * (h->kind == MIGRATED_RECORDED && config.knobs & KNOB_AWAITING ? 10 : 1);
+	if (config.knobs & KNOB_AWAITING)
+		return config.settle * (h->kind == MIGRATED_RECORDED ? 10 : 1);
+	return h->kind == MIGRATED_RECORDED ? config.settle : -1;
 }
 
 /*
- * Has a peer's handshake been completed here, and perhaps been closed, about when the peer heard of it? In a handover
- * both directors send, so the copy of an established connection may cross its end, too.
+ * Has a peer's handshake been completed here, and perhaps been closed, about when the peer heard of it? When an
+ * address moves, both directors send, so the copy of an established connection may cross its end, too.
  */
 __noinline int has_opened(struct flow *f, struct migrated_conn *h)
 {
 	__u32 meta;
-	int crossing = h && h->kind == MIGRATED_FOREIGN && config.knobs & KNOB_AWAITING && is_active(h->state);
+	int crossing = h && h->kind == MIGRATED_FOREIGN && is_active(h->state);
 	struct conn *c = f && h && (crossing || h->kind == MIGRATED_RECORDED) ? find_conn(MAIN, f, &meta) : 0;
 
 	if (!c || (crossing && is_active(state_of(meta))))
@@ -184,15 +196,15 @@ static __always_inline int claim_migrated(struct flow *f, const struct migrated_
 	return room != ROOM_NONE && claim_conn(f, h->real, h->state | PLACED | COPIED) ? room : ROOM_NONE;
 }
 
-/* Enters the flow, which is locked, unless what is here is as new. An enum room. */
-static __always_inline int enter_migrated(struct flow *f, const struct migrated_conn *h)
+/* Enters the flow, which is locked, unless what is here is as new. other_port: than the entry has. An enum room. */
+static __always_inline int enter_migrated(struct flow *f, const struct migrated_conn *h, int other_port)
 {
-	__u32 slack = h->kind == MIGRATED_FOREIGN ? config.settle : 0;
+	__u32 slack = h->kind != MIGRATED_FOREIGN ? 0 : other_port ? ROUNDING_SLACK : config.settle;
 	int room;
 
 	if (is_handshake(h) && is_known(f, h))
 		return ROOM_MADE;
-	if (!gives_way(MAIN, f, slack) || !gives_way(EMBRYONIC, f, slack))
+	if (!gives_way(MAIN, f, h, slack) || !gives_way(EMBRYONIC, f, h, slack))
 		return ROOM_MADE;
 	room = claim_migrated(f, h);
 	if (room != ROOM_NONE && config.features & FEATURE_FULL)
@@ -230,7 +242,7 @@ __noinline int migrate_conn(struct migrated_conn *h)
 	if (is_opening(&f, h) || (config.features & FEATURE_FULL && has_port_to(&f, h->real)))
 		room = ROOM_MADE;
 	else
-		room = enter_migrated(&f, h);
+		room = enter_migrated(&f, h, 0);
 	unlock_key(lock);
 	if (is_nat(h->real))
 		remember_server(&f, h->real); /* else its next reply would go through all services */

@@ -185,7 +185,7 @@ __noinline int migrate_with_port(struct migrated_port *m)
 {
 	struct flow f = {}; /* on the stack, as in move_entry() */
 	struct lock *lock;
-	int room, outcome = OUTCOME_NO_ROOM;
+	int room, same_port, outcome = OUTCOME_NO_ROOM;
 
 	if (!m || !make_migrated_flow(&f, &m->conn))
 		return OUTCOME_NO_ROOM;
@@ -197,7 +197,8 @@ __noinline int migrate_with_port(struct migrated_port *m)
 	lock = lock_key(&f);
 	if (!lock)
 		return OUTCOME_NO_ROOM;
-	room = has_same_port(&f, m) && is_opening(&f, &m->conn) ? ROOM_MADE : enter_migrated(&f, &m->conn);
+	same_port = has_same_port(&f, m);
+	room = same_port && is_opening(&f, &m->conn) ? ROOM_MADE : enter_migrated(&f, &m->conn, !same_port);
 	if (room != ROOM_NONE)
 		outcome = enter_port(&f, m);
 	if (outcome != OUTCOME_ENTERED)

@@ -190,6 +190,9 @@ final class FrameFormat {
   /** Asks for records: their channel and its clock (64 bits each). Earlier releases skip it. */
   static final int WANT_RECORDS = 51;
 
+  /** The sender's monotonic clock in nanoseconds (64 bits). Earlier releases skip it. */
+  static final int CLOCK = 70;
+
   /** The most services of a health report, and the most unforwarded addresses. */
   static final int MAX_SERVICES = 1 << 17;
 

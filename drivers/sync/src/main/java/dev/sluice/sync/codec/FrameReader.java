@@ -109,6 +109,7 @@ public final class FrameReader {
               optionalGap(body));
       case FrameFormat.WANT_RECORDS ->
           new Message.WantRecords(need(type, body, 16).getLong(), body.getLong());
+      case FrameFormat.CLOCK -> new Message.Clock(need(type, body, 8).getLong());
       case FrameFormat.NOT_YET -> new Message.NotYet();
       case FrameFormat.ROUND ->
           new Message.Round(

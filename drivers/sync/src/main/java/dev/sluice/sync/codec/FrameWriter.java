@@ -65,6 +65,7 @@ public final class FrameWriter {
       }
       case Message.WantRecords(long channel, long nanos) ->
           begin(FrameFormat.WANT_RECORDS, 16).putLong(channel).putLong(nanos);
+      case Message.Clock(long nanos) -> begin(FrameFormat.CLOCK, 8).putLong(nanos);
       case Message.NotYet _ -> begin(FrameFormat.NOT_YET, 0);
       case Message.Round(long table, long after, long upTo, long slots) -> {
         ByteBuffer frame = begin(FrameFormat.ROUND, slots == 0 ? 24 : 32);

@@ -12,7 +12,7 @@ import java.util.List;
  * <pre>
  * both      Hello
  * receiver  Have                what it knows; or NotYet, until it can take something
- * sender    Round  Removed* Connections* End     what has changed since; or NotYet
+ * sender    Round  Removed* (Clock Connections)* Clock End     what has changed since; or NotYet
  * receiver  Have  …
  * </pre>
  *
@@ -76,6 +76,13 @@ public sealed interface Message {
       return after == 0;
     }
   }
+
+  /**
+   * The sender's clock. The idle times of the following {@link Connections} count from that moment.
+   * It also comes before {@link End}, so that the receiver can compare clocks while nothing
+   * changes. Earlier releases neither send nor read it.
+   */
+  record Clock(long nanos) implements Message {}
 
   /** Some connections of a round. */
   record Connections(List<SharedConnection> connections) implements Message {

@@ -71,6 +71,7 @@ public final class ReceivingLink {
   /** The state that ends with a connection. */
   private static final class Attempt {
     final long beganNanos;
+    final SenderClock clock = new SenderClock();
     boolean greeted;
     boolean incompatible;
     boolean itself;
@@ -184,6 +185,9 @@ public final class ReceivingLink {
   public Step onMessage(Message message, Transport transport) throws IOException {
     if (!attempt.greeted) {
       attempt.catchUpNanos = host.nanos();
+    } else if (message instanceof Message.Clock(long nanos)) {
+      attempt.clock.onClock(nanos, host.nanos());
+      return READ;
     } else if (message instanceof Round round) {
       onRound(round);
     } else if (message instanceof Message.End) {
@@ -212,12 +216,14 @@ public final class ReceivingLink {
   private Step follow(Next next, Transport transport) throws IOException {
     return switch (next) {
       case Next.Listen _ -> finishMessage();
-      case Next.Enter(var connections) -> new Step.Enter(connections);
+      case Next.Enter(var connections) ->
+          new Step.Enter(attempt.clock.aged(connections, host.nanos()));
       case Next.Removed(var server) -> {
         host.onServerRemoved(address, server);
         yield finishMessage();
       }
       case Next.Say(var have) -> {
+        attempt.clock.onRequest(host.nanos());
         transport.say(
             new Message.Have(have.table(), have.scan(), missing.withoutRoom(), missing.gap()));
         yield finishMessage();

@@ -1,11 +1,11 @@
 package dev.sluice.sync.machine;
 
-import dev.sluice.lvs.connection.ConnectionStore.Page;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.sync.codec.Message;
 import dev.sluice.sync.codec.Message.Round;
+import dev.sluice.sync.machine.StoreReader.DatedPage;
 import dev.sluice.sync.machine.StoreReader.Scan;
 import java.io.IOException;
 import java.util.List;
@@ -133,27 +133,30 @@ public final class SendingLink {
       endRound();
       return;
     }
-    Page page = host.reader().page(sender.round(), sender.from());
-    if (page == null) {
+    DatedPage read = host.reader().page(sender.round(), sender.from());
+    if (read == null) {
       sender.lost();
       return;
     }
-    write(page.connections());
-    status.count(page.connections().size());
-    sender.read(page.next());
+    write(read);
+    status.count(read.page().connections().size());
+    sender.read(read.page().next());
   }
 
   private void endRound() throws IOException {
     write(host.reader().halfOpen(sender.round()));
     if (sender.ends(!roundOpened, host.nanos())) {
+      writeInRound(new Message.Clock(host.nanos()));
       writeInRound(new Message.End());
       transport.flush();
     }
     status.known(sender.knownAt(), sender.knownAt());
   }
 
-  private void write(List<SharedConnection> connections) throws IOException {
+  private void write(DatedPage read) throws IOException {
+    List<SharedConnection> connections = read.page().connections();
     if (!connections.isEmpty()) {
+      writeInRound(new Message.Clock(read.atNanos()));
       writeInRound(new Message.Connections(connections));
     }
   }

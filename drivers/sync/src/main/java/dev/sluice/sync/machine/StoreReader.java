@@ -37,6 +37,9 @@ public final class StoreReader {
    */
   public record Scan(long number, long table, long scan, long atNanos) {}
 
+  /** Connections, and the time from which their idle times count. */
+  record DatedPage(Page page, long atNanos) {}
+
   /** The number of the table that holds what was entered here; null: nothing forwards here. */
   @Nullable Long holding() {
     reading.lock();
@@ -66,15 +69,16 @@ public final class StoreReader {
   }
 
   /** A page of a round; null: our tables are others. */
-  @Nullable Page page(Round round, long from) {
+  @Nullable DatedPage page(Round round, long from) {
     reading.lock();
     try {
       ConnectionStore store = stores.get();
       if (store == null || store.table() != round.table()) {
         return null;
       }
+      long at = clock.getAsLong();
       Page page = store.changed(round.after(), from);
-      return isStill(round.table()) ? page : null;
+      return isStill(round.table()) ? new DatedPage(page, at) : null;
     } finally {
       reading.unlock();
     }
@@ -94,11 +98,14 @@ public final class StoreReader {
   }
 
   /** Connections that are only beginning, while addresses change hands. */
-  List<SharedConnection> halfOpen(Round round) {
+  DatedPage halfOpen(Round round) {
     reading.lock();
     try {
       ConnectionStore store = stores.get();
-      return store == null || store.table() != round.table() ? List.of() : store.halfOpen();
+      long at = clock.getAsLong();
+      List<SharedConnection> found =
+          store == null || store.table() != round.table() ? List.of() : store.halfOpen();
+      return new DatedPage(new Page(found, -1), at);
     } finally {
       reading.unlock();
     }

@@ -101,7 +101,7 @@ public final class SyncReceiver {
   public Next on(Message message, @Nullable Long own) {
     return switch (message) {
       case Hello hello -> greeted(hello, own);
-      case Message.NotYet _, Message.Summary _ -> LISTEN;
+      case Message.NotYet _, Message.Summary _, Message.Clock _ -> LISTEN;
       case Round next -> begins(next, own);
       case Message.Connections(var connections) ->
           round == null

@@ -67,6 +67,7 @@ public final class SyncSender {
           Have _,
           Round _,
           Message.Removed _,
+          Message.Clock _,
           Message.Connections _,
           Message.End _ ->
           "it spoke out of turn";

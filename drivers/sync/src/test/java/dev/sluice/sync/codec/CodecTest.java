@@ -70,6 +70,7 @@ class CodecTest {
         new Message.Hello(1, 1, 0x0102030405060708L));
     same("00000011 02 0000000000000007 0000000000000009", new Message.Have(7, 9));
     same("00000011 33 0000000000000007 0000000000000009", new Message.WantRecords(7, 9));
+    same("00000009 46 0000000000000009", new Message.Clock(9));
     same(
         "0000001a 02 0000000000000007 0000000000000009 0000000000000005 02",
         new Message.Have(7, 9, 5, Gap.PORTS));

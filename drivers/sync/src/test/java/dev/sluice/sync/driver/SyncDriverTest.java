@@ -419,6 +419,7 @@ class SyncDriverTest {
       first = link.read(Timing.PATIENCE);
     }
     var round = (Message.Round) first;
+    assertThat(link.read(Timing.PATIENCE)).isInstanceOf(Message.Clock.class);
     assertThat(link.read(Timing.PATIENCE)).isInstanceOf(Message.End.class);
     link.say(new Message.Have(round.table(), round.upTo()));
   }

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * meaning on all directors; a connection is identified by the client's address.
  */
 public final class MemoryStore implements ConnectionStore {
+  /** A link adds its delay to the idle time, and no delay is as long as this. */
+  private static final int IDLE_PER_CHANGE = 10_000;
+
   private static final SharedConnection.Server SERVER =
       new SharedConnection.Server(
           new VirtualServer.Key(InetAddress.ofLiteral("192.0.2.1"), 443, Protocol.TCP),
@@ -71,10 +74,15 @@ public final class MemoryStore implements ConnectionStore {
   /** A packet of a client came. */
   public synchronized void packet(long client, int number) {
     var connection =
-        new SharedConnection(SERVER, 0, client, 1, ConnectionState.ESTABLISHED, number, null);
+        new SharedConnection(
+            SERVER, 0, client, 1, ConnectionState.ESTABLISHED, number * IDLE_PER_CHANGE, null);
     Row row = put(connection);
     row.ours = true;
     fresh.add(row);
+  }
+
+  private static int number(SharedConnection connection) {
+    return connection.idle() / IDLE_PER_CHANGE;
   }
 
   private Row put(SharedConnection connection) {
@@ -83,7 +91,7 @@ public final class MemoryStore implements ConnectionStore {
       row = new Row(connection);
       byClient.put(connection.clientLow(), row);
       rows.add(row);
-    } else if (connection.idle() > row.connection.idle()) {
+    } else if (number(connection) > number(row.connection)) {
       row.connection = connection;
       row.ours = false;
     }
@@ -109,7 +117,7 @@ public final class MemoryStore implements ConnectionStore {
   /** The last change of each client's connection. */
   public synchronized Map<Long, Integer> all() {
     var all = new TreeMap<Long, Integer>();
-    byClient.forEach((client, row) -> all.put(client, row.connection.idle()));
+    byClient.forEach((client, row) -> all.put(client, number(row.connection)));
     return all;
   }
 
@@ -118,7 +126,7 @@ public final class MemoryStore implements ConnectionStore {
     var all = new TreeMap<Long, Integer>();
     byClient.forEach((client, row) -> {
       if (row.ours) {
-        all.put(client, row.connection.idle());
+        all.put(client, number(row.connection));
       }
     });
     return all;

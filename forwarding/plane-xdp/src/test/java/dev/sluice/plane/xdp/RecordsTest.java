@@ -517,6 +517,57 @@ class RecordsTest {
     });
   }
 
+  private static List<SharedConnection> older(List<SharedConnection> copies, int hundredths) {
+    return copies.stream().map(copy -> copy.older(hundredths)).toList();
+  }
+
+  /** The reset hold of a handover may be over when the copy comes, or be another director's. */
+  @ParameterizedTest
+  @EnumSource(names = {"NAT", "FULLNAT"})
+  void aDelayedCopyDoesNotReopenAConnectionThatHasEndedSince(ForwardingMethod method) {
+    run(r -> {
+      r.apply(table(method));
+      long next = open(r, r.master, 1).synAck().sequence() + 1;
+      assertThat(r.records()).hasSize(1);
+      byte[] _ = r.forward(r.master, r.request(1, ACK, next));
+      ConnectionStore store = r.master.plane.connectionStore();
+      long _ = store.look();
+      List<SharedConnection> copy = store.changed(0, 0).connections();
+      r.master.plane.setClock(1000.1);
+      byte[] _ = r.forward(r.master, r.request(1, FIN | ACK, next));
+
+      r.master.plane.setClock(1002);
+      assertThat(store.enter(older(copy, 200)).taken()).isOne();
+      assertThat(states(r.master)).containsExactly("CLOSE_WAIT");
+    });
+  }
+
+  @ParameterizedTest
+  @CsvSource({"NAT, 2", "FULLNAT, 2", "FULLNAT, 1"})
+  void aDelayedCopyOfAnEndDoesNotReplaceTheClientsNextConnection(
+      ForwardingMethod method, int servers) {
+    run(r -> {
+      List<Real> all = servers(method, ClientAddress.HIDDEN).subList(0, servers);
+      r.apply(table("rr", Persistence.NONE, Features.NONE, all));
+      Segment first = open(r, r.master, 1).syn();
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+      byte[] _ = r.forward(r.master, r.request(1, FIN | ACK, 501));
+      byte[] _ = r.forward(r.master, first.answer(501, first.sequence() + 2, FIN | ACK));
+      ConnectionStore store = r.master.plane.connectionStore();
+      long _ = store.look();
+      List<SharedConnection> end = store.changed(0, 0).connections();
+      r.master.plane.setClock(1000.2);
+      Opened _ = open(r, r.master, 1);
+      Segment data = r.request(1, ACK, 501, DATA);
+      byte[] before = r.forward(r.master, data);
+
+      r.master.plane.setClock(1001);
+      assertThat(store.enter(older(end, 100)).taken()).isOne();
+      assertThat(r.forward(r.master, data)).isEqualTo(before);
+      assertThat(r.records()).hasSize(2);
+    });
+  }
+
   @Test
   void aFloodPausesRecordsUntilItEnds() {
     run(r -> {

@@ -1,0 +1,49 @@
+package dev.sluice.sync.machine;
+
+import dev.sluice.lvs.connection.SharedConnection;
+import java.util.List;
+
+/**
+ * Estimates how long a peer's connections were on their way, from the clock readings that it sends
+ * with them. A copy only carries an idle time. Without the delay, a copy that had waited in a queue
+ * would look newer than the later copy of its connection's end.
+ *
+ * <p>The two clocks have nothing in common, so the fastest reading so far counts as not delayed.
+ */
+final class SenderClock {
+  /** Clocks are assumed to drift by at most one part in so many, which is the limit of NTP. */
+  private static final int DRIFT = 2_000;
+
+  private static final long HUNDREDTH = 10_000_000;
+
+  private boolean known;
+
+  /** Our clock minus the sender's. */
+  private long offset;
+
+  private long senderNanos;
+  private long receivedNanos;
+  private long requestNanos;
+
+  /** We ask the sender for its next round. */
+  void onRequest(long nowNanos) {
+    requestNanos = nowNanos;
+  }
+
+  /** A reading of the sender's clock arrives. */
+  void onClock(long reading, long nowNanos) {
+    long observed = nowNanos - reading;
+    offset = known ? Math.min(observed, offset + (nowNanos - receivedNanos) / DRIFT) : observed;
+    // No reading is older than our request. The clock of a paused virtual machine may stand still.
+    offset = Math.max(offset, requestNanos - reading);
+    known = true;
+    senderNanos = reading;
+    receivedNanos = nowNanos;
+  }
+
+  /** Adds the time since the last reading was taken to the idle times of these connections. */
+  List<SharedConnection> aged(List<SharedConnection> connections, long nowNanos) {
+    int delay = known ? (int) ((nowNanos - offset - senderNanos + HUNDREDTH / 2) / HUNDREDTH) : 0;
+    return delay <= 0 ? connections : connections.stream().map(c -> c.older(delay)).toList();
+  }
+}
