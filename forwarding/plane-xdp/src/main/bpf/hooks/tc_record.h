@@ -181,6 +181,28 @@ static __always_inline int put_record(struct __sk_buff *skb, struct record_packe
 				    BPF_F_RECOMPUTE_CSUM | BPF_F_INVALIDATE_HASH);
 }
 
+struct record_count {
+	__u64 channel;
+	__u32 sent;
+};
+
+/* The recipient's place -> how many records this processor has sent it. New programs count from the beginning. */
+PERCPU_MAP(record_counts, struct record_count, RECIPIENTS);
+
+/* Lets the recipient notice lost records. Each processor counts for itself, so its records leave in their order. */
+__noinline int number_record(struct record *record, struct recipient *to, __u32 place)
+{
+	struct record_count *count = bpf_map_lookup_elem(&record_counts, &place);
+
+	if (!record || !to || !count)
+		return 0;
+	if (count->channel != to->channel)
+		*count = (struct record_count){ .channel = to->channel };
+	record->processor = bpf_get_smp_processor_id();
+	record->number = ++count->sent;
+	return 0;
+}
+
 __noinline int sign_record(struct record *record, struct recipient *to)
 {
 	if (!record || !to)
@@ -209,6 +231,7 @@ int sluice_record(struct __sk_buff *skb)
 	d.record.kind = skb->cb[CB_KIND];
 	if (d.record.kind == RECORD_CONNECTION && !describe_due(&d.record))
 		return TC_ACT_SHOT;
+	number_record(&d.record, to, CONTEXT_FIELD(skb, cb[CB_RECIPIENT]));
 	sign_record(&d.record, to);
 	address_record(&d, to);
 	if (!(to->family == FAMILY_IPV6 ? put_record(skb, &d, FAMILY_IPV6) : put_record(skb, &d, FAMILY_IPV4)))

@@ -99,7 +99,7 @@ struct record {
 	__u16 server_port; /* as configured */
 	__u16 local_port;  /* 0: there is none */
 	__u16 port_at_server;
-	__u16 spare;
+	__u16 processor; /* that has sent it */
 	__u32 mark;
 	/* As in struct local_port and struct proxied_port. */
 	__u32 sequence;
@@ -109,7 +109,7 @@ struct record {
 	__u32 ends;
 	__u32 cookie;
 	__u32 first;
-	__u32 spare2;
+	__u32 number; /* counts the processor's records on this channel from 1; earlier releases send 0 */
 };
 
 #define RECORD_SIGNED_WORDS ((sizeof(struct record) - __builtin_offsetof(struct record, channel)) / 8)

@@ -8,6 +8,8 @@ public enum RecordState {
   NOT_SENT,
   /** They are lost on the way, as in a firewall. */
   BLOCKED,
+  /** Some arrive, but others keep getting lost. */
+  LOSSY,
   /** We cannot listen on the port. */
   NO_SOCKET,
   /** The peer has too many new connections. */

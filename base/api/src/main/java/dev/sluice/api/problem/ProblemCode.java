@@ -339,8 +339,8 @@ public enum ProblemCode {
       "add them to the configuration, or remove them and what creates them"),
   SYNC_RECORDS_MISSING(
       NOTICE,
-      "A peer's records of new connections do not arrive, so a takeover from it would reset the connections of its last 0.1 s, or of about a second if only its daemon dies.",
-      "allow the sync port for UDP, too, and run the same version on all directors"),
+      "A peer's records of new connections do not arrive, or some keep getting lost, so a takeover from it would reset connections of its last 0.1 s, or of about a second if only its daemon dies.",
+      "allow the sync port for UDP, too, remove any packet loss between the directors, and run the same version on all of them"),
   IPVS_SYNC_OPEN(
       NOTICE,
       "lvs_sync_daemon accepts connections from any machine on its network.",

@@ -34,6 +34,7 @@ public final class RecordChannel {
 
   private final long id;
   private final long epoch;
+  private final RecordLoss loss = new RecordLoss();
   private @Nullable Secret key;
 
   /** The following times are by the channel's clock. */
@@ -109,6 +110,7 @@ public final class RecordChannel {
       lostAt = nowNanos - epoch;
     }
     askingSince = NEVER;
+    loss.reset();
   }
 
   /** The connection of a record that is authentic and fresh; null: it is not, or has none. */
@@ -118,6 +120,7 @@ public final class RecordChannel {
       return null;
     }
     heardAt = Math.max(heardAt, record.nanos());
+    loss.onRecord(record.processor(), record.number(), record.nanos(), nowNanos - epoch);
     if (record.kind() != ConnectionRecord.Kind.CONNECTION) {
       paused = record.kind() == ConnectionRecord.Kind.PAUSED;
       return null;
@@ -156,6 +159,9 @@ public final class RecordChannel {
     if (now - Math.max(askingSince, heardAt) > SILENT) {
       return ifSilent;
     }
-    return paused && now - heardAt <= SILENT ? RecordState.PAUSED : RecordState.FINE;
+    if (paused && now - heardAt <= SILENT) {
+      return RecordState.PAUSED;
+    }
+    return loss.isLossy(now) ? RecordState.LOSSY : RecordState.FINE;
   }
 }

@@ -59,6 +59,51 @@ class RecordChannelTest {
     return channel.accept(requireNonNull(ConnectionRecord.of(bytes)), at(now));
   }
 
+  /** Two processors send 2,000 records a second between these times; so many are lost in a row. */
+  private RecordState afterRecords(int from, int to, int oneIn, int inARow) {
+    for (int number = from * 1000; number < to * 1000; number++) {
+      for (int processor = 0; processor < 2 && number % oneIn >= inARow; processor++) {
+        send(processor, number + 5000 * processor, number / 1000.0);
+      }
+    }
+    return channel.state(RecordState.BLOCKED, at(to));
+  }
+
+  private void send(int processor, int number, double sent) {
+    ByteBuffer bytes =
+        record(CONNECTION, sent)
+            .putShort(RecordLayout.Record.PROCESSOR, (short) processor)
+            .putInt(RecordLayout.Record.NUMBER, number);
+    assertThat(accept(signed(bytes), sent + 0.01)).isNotNull();
+  }
+
+  @Test
+  void lossThatGoesOnIsReportedUntilItEnds() {
+    assertThat(channel.onRound(1, true, at(0))).isNotNull();
+    assertThat(afterRecords(0, 5, 100, 0)).isEqualTo(RecordState.FINE);
+    assertThat(afterRecords(5, 8, 100, 1)).isEqualTo(RecordState.LOSSY);
+    assertThat(afterRecords(8, 18, 100, 0)).isEqualTo(RecordState.FINE);
+  }
+
+  @Test
+  void oneOutageOrARareLossIsNotReported() {
+    assertThat(channel.onRound(1, true, at(0))).isNotNull();
+    assertThat(afterRecords(1, 9, 5000, 2000)).isEqualTo(RecordState.FINE);
+    assertThat(afterRecords(9, 40, 2000, 1)).isEqualTo(RecordState.FINE);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"reordered, 1, 3, 2, 4", "duplicated, 1, 2, 2, 3", "an earlier release, 0, 0, 0, 0"})
+  void recordsThatAllArriveAreNoLoss(String what, int a, int b, int c, int d) {
+    assertThat(channel.onRound(1, true, at(0))).isNotNull();
+    for (int second = 0; second < 8; second++) {
+      for (int number : new int[] {a, b, c, d}) {
+        send(0, second * d + number, second + number / 10.0);
+      }
+    }
+    assertThat(channel.state(RecordState.BLOCKED, at(8))).as(what).isEqualTo(RecordState.FINE);
+  }
+
   /** The vector of eight bytes from the reference implementation. */
   @Test
   void theSignatureIsSipHash24() {

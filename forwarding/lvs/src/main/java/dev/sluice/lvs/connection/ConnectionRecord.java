@@ -71,6 +71,16 @@ public final class ConnectionRecord {
     return bytes.getLong(RecordLayout.Record.NANOS);
   }
 
+  /** The sender's processor that has sent it. */
+  public int processor() {
+    return Short.toUnsignedInt(bytes.getShort(RecordLayout.Record.PROCESSOR));
+  }
+
+  /** Counts that processor's records, and wraps around. Earlier releases always send 0. */
+  public int number() {
+    return bytes.getInt(RecordLayout.Record.NUMBER);
+  }
+
   /** A kind of a later version counts as a probe. */
   public Kind kind() {
     return unsigned(RecordLayout.Record.KIND) < KINDS.size()

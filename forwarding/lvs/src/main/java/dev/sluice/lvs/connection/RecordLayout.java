@@ -29,6 +29,7 @@ public final class RecordLayout {
     public static final int SERVER_PORT = 108; // __u16
     public static final int LOCAL_PORT = 110; // __u16
     public static final int PORT_AT_SERVER = 112; // __u16
+    public static final int PROCESSOR = 114; // __u16
     public static final int MARK = 116; // __u32
     public static final int SEQUENCE = 120; // __u32
     public static final int STAMP = 124; // __u32
@@ -37,6 +38,7 @@ public final class RecordLayout {
     public static final int ENDS = 136; // __u32
     public static final int COOKIE = 140; // __u32
     public static final int FIRST = 144; // __u32
+    public static final int NUMBER = 148; // __u32
 
     private Record() {}
   }

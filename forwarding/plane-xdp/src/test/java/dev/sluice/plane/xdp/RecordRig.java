@@ -21,7 +21,9 @@ import dev.sluice.plane.xdp.layout.XdpDevices;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 
 /** A master that sends records over a real network, and a backup that is given them. */
@@ -44,6 +46,12 @@ final class RecordRig implements AutoCloseable {
   /** The kind of the probe that ended the last {@link #records}. */
   Kind probe = Kind.CONNECTION;
 
+  /** Whether {@link #records} requires numbers without gaps. */
+  boolean checksNumbers;
+
+  /** The last number that each processor has sent. */
+  private final Map<Integer, Integer> numbers = new HashMap<>();
+
   private RecordRig(ForwardNet net, Hook hook, Family family) {
     this.net = net;
     this.hook = hook;
@@ -65,6 +73,7 @@ final class RecordRig implements AutoCloseable {
         net.inDirector(() -> {
           try (var rig = new RecordRig(net, hook, family)) {
             var _ = rig.records(); // those that the test before has left
+            rig.numbers.clear();
             test.accept(rig);
           }
           return true;
@@ -137,6 +146,12 @@ final class RecordRig implements AutoCloseable {
         continue; // the SYN proxy greets its server
       }
       ConnectionRecord record = read(ip);
+      Integer last = numbers.put(record.processor(), record.number());
+      if (checksNumbers) {
+        assertThat(record.number())
+            .isPositive()
+            .isEqualTo(last == null ? record.number() : last + 1);
+      }
       probe = record.kind();
       if (probe != Kind.CONNECTION) {
         return found;

@@ -268,6 +268,21 @@ class RecordsTest {
     });
   }
 
+  /** A SYN for an established connection has no record, which must not look like a loss. */
+  @Test
+  void recordsAreNumberedWithoutGaps() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.DR));
+      r.checksNumbers = true;
+      for (int client = 1; client <= 20; client++) {
+        for (int flags : new int[] {SYN, ACK, SYN}) {
+          byte[] _ = r.forward(r.master, r.request(client, flags, 0));
+        }
+        assertThat(r.records()).hasSize(1);
+      }
+    });
+  }
+
   @Test
   void aRedispatchedSynIsRecordedAgain() {
     run(r -> {
@@ -494,29 +509,6 @@ class RecordsTest {
     });
   }
 
-  @Test
-  void whatSyncSkipsHasNoRecordAndDoesNotWait() {
-    run(r -> {
-      List<Real> servers = servers(ForwardingMethod.DR, ClientAddress.HIDDEN);
-      r.apply(table("maglev", Persistence.NONE, Features.NONE, servers));
-      IpvsSysctls.Builder knobs = r.backup.plane.knobs().with();
-      assertThat(knobs.set("sloppy_tcp", 1)).isTrue();
-      r.backup.plane.set(knobs.build());
-      ConnectionStore store = r.master.plane.connectionStore();
-      long _ = store.look(Set.of(key()));
-      long _ = store.look(Set.of(key()));
-      int server = r.send(r.master, r.request(1, SYN, 0)).server();
-      assertThat(r.records()).isEmpty();
-      Outcome moved = r.send(r.backup, r.request(1, ACK, 501));
-      assertThat(moved.forwarded(hook)).isTrue();
-      assertThat(moved.server()).isEqualTo(server);
-
-      long _ = store.look(Set.of());
-      byte[] _ = r.forward(r.master, r.request(2, SYN, 0));
-      assertThat(r.records()).hasSize(1);
-    });
-  }
-
   private static List<SharedConnection> older(List<SharedConnection> copies, int hundredths) {
     return copies.stream().map(copy -> copy.older(hundredths)).toList();
   }
@@ -565,6 +557,29 @@ class RecordsTest {
       assertThat(store.enter(older(end, 100)).taken()).isOne();
       assertThat(r.forward(r.master, data)).isEqualTo(before);
       assertThat(r.records()).hasSize(2);
+    });
+  }
+
+  @Test
+  void whatSyncSkipsHasNoRecordAndDoesNotWait() {
+    run(r -> {
+      List<Real> servers = servers(ForwardingMethod.DR, ClientAddress.HIDDEN);
+      r.apply(table("maglev", Persistence.NONE, Features.NONE, servers));
+      IpvsSysctls.Builder knobs = r.backup.plane.knobs().with();
+      assertThat(knobs.set("sloppy_tcp", 1)).isTrue();
+      r.backup.plane.set(knobs.build());
+      ConnectionStore store = r.master.plane.connectionStore();
+      long _ = store.look(Set.of(key()));
+      long _ = store.look(Set.of(key()));
+      int server = r.send(r.master, r.request(1, SYN, 0)).server();
+      assertThat(r.records()).isEmpty();
+      Outcome moved = r.send(r.backup, r.request(1, ACK, 501));
+      assertThat(moved.forwarded(hook)).isTrue();
+      assertThat(moved.server()).isEqualTo(server);
+
+      long _ = store.look(Set.of());
+      byte[] _ = r.forward(r.master, r.request(2, SYN, 0));
+      assertThat(r.records()).hasSize(1);
     });
   }
 

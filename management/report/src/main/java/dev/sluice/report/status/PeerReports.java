@@ -138,6 +138,12 @@ public final class PeerReports {
                       + " from "
                       + Addresses.text(p.address())
                       + " in the saved firewall rules here, and on the way");
+          case LOSSY ->
+              new Diagnosis(
+                  "some records of " + p.label() + " are lost on the way",
+                  "look for packet loss between the directors, a rate limit on "
+                      + port
+                      + ", or a CPU overload here ('nstat -az UdpRcvbufErrors' rises)");
           case NO_SOCKET ->
               new Diagnosis(
                   "the records of " + p.label() + " cannot be received on " + port,
@@ -158,7 +164,8 @@ public final class PeerReports {
     String cost =
         ": a takeover "
             + (state == RecordState.NOT_SENT ? "in either direction" : "from it")
-            + " would reset the connections of the last 0.1 s, or of about a second if only the daemon dies";
+            + (state == RecordState.LOSSY ? " would reset some of the" : " would reset the")
+            + " connections of the last 0.1 s, or of about a second if only the daemon dies";
     return List.of(
         ProblemCode.SYNC_RECORDS_MISSING.of(
             Subject.peer(p.address(), p.name()), PREFIX + why.fact() + cost, why.remedy()));
