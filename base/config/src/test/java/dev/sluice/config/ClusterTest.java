@@ -182,6 +182,27 @@ final class ClusterTest {
   }
 
   @Test
+  void quicGetsTheAdviceToHashUnlessItsClientsKeepTheirServerAnyway() {
+    String text =
+        FILE.replace("{ }", "{ }\nreal_server 192.0.2.22 80 { }")
+            .replace(" 80", " 443")
+            .replace("{ }", "{ PING_CHECK { } }");
+    assertThat(load(text.replace("#service", "protocol UDP"), "192.0.2.11").diagnostics())
+        .singleElement()
+        .satisfies(d -> {
+          assertThat(d.code() + d.remedy()).contains("idle-udp-sessions", "lb_algo maglev");
+          assertThat(d.severity()).hasToString("INFO");
+        });
+    for (String lines :
+        List.of(
+            "protocol TCP",
+            "protocol UDP\nlb_algo maglev",
+            "protocol UDP\npersistence_timeout 60")) {
+      assertThat(load(text.replace("#service", lines), "192.0.2.11").diagnostics()).isEmpty();
+    }
+  }
+
+  @Test
   void advertsAreUnicastOnlyInTheFamilyOfTheDirectors() {
     assertThat(expansion(FILE.replace("192.0.2.", "2001:db8::"), "2001:db8::11"))
         .contains("interface eth1", "unicast_peer { 2001:db8::12 }");

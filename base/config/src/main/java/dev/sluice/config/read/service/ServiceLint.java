@@ -41,6 +41,12 @@ public final class ServiceLint {
           .map(kind -> kind.keyword)
           .collect(Collectors.toUnmodifiableSet());
 
+  /** HTTP/3, its usual alternative port, and DNS over QUIC. */
+  private static final Set<Integer> QUIC_PORTS = Set.of(443, 8443, 853);
+
+  /** These choose the same server for a client on every director. */
+  private static final Set<String> REPEATABLE_SCHEDULERS = Set.of("sh", "mh", "maglev", "dh", "fo");
+
   private final ConfigurationBuilder config;
   private final Configuration configuration;
   private final Context context;
@@ -101,6 +107,29 @@ public final class ServiceLint {
               + " loses power behind a router",
           checkOfUdp(server) + " in every real_server");
     }
+    if (server != null && configuration.connectionSync() != null && losesIdleSessions(server)) {
+      diagnostics.info(
+          b.at,
+          "idle-udp-sessions",
+          "idle QUIC sessions of virtual_server "
+              + b.label()
+              + " may lose their server in a takeover",
+          "connection sync skips a UDP flow until it has lasted half a second, and "
+              + server.scheduling().scheduler()
+              + " may then choose another server",
+          "lb_algo maglev, which chooses the same server on every director");
+    }
+  }
+
+  /** A QUIC session may begin with one short burst, and then stay silent for a long time. */
+  private static boolean losesIdleSessions(VirtualServer server) {
+    VirtualServer.Scheduling scheduling = server.scheduling();
+    return server.protocol() == Protocol.UDP
+        && QUIC_PORTS.contains(server.port())
+        && server.realServers().size() != 1
+        && scheduling.persistenceTimeout().isZero()
+        && !scheduling.onePacket()
+        && !REPEATABLE_SCHEDULERS.contains(scheduling.scheduler());
   }
 
   /** Never a plain TCP_CHECK, for which MySQL blocks the director. */
