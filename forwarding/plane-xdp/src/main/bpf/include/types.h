@@ -670,7 +670,11 @@ enum signal {
 	SIGNAL_FAILURES = 0,	  /* below it the server */
 	SIGNAL_REFUSED_PROXY = 1, /* below it the place of a port whose SYN is due now */
 	SIGNAL_REFUSED_DATAGRAM = 2, /* below it the server */
+	SIGNAL_COLLISION = 3, /* below it the way of an entry that has kept a SYN out: stages/collision.h */
 };
+
+/* Above SIGNAL_COLLISION: the port of the entry's server, in network order; 0: not known. */
+#define SIGNAL_PORT_SHIFT 48
 
 /* Slots of `used_hops`. Neighbours with the same address on different devices get different ones. */
 #define USED_HOPS 4096

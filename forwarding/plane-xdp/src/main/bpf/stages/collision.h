@@ -4,7 +4,7 @@
  *
  * in:       a flow that is about to get an entry, and its server
  * out:      whether the entry of another service, its rival, stays; if not, that is deleted
- * maps:     conns, embryos, hints (read, write), nat_table, reals, loads, services (read)
+ * maps:     conns, embryos, hints (read, write), nat_table, reals, loads, services (read), signals (write)
  * verdicts: none; the caller's is collision
  *
  * A reply does not name its service, so with two entries it could leave from the wrong virtual address.
@@ -44,6 +44,26 @@ static __always_inline int yields_to_copy(__u32 state, __u32 copy, __s32 newer)
 	return newer + (__s32)((is_active(copy) - is_active(state)) * config.settle) >= 0;
 }
 
+/*
+ * An entry has kept a SYN out, but may be stale. Java probes its server, whose reset then closes the entry before the
+ * client repeats the SYN (CollisionProbes.java). Any other answer renews the entry, which limits the rate of probes.
+ */
+static __always_inline void request_probe(struct conn *c, __u32 now, __u16 server_port)
+{
+	void *first = AT_CUT(conns, 0);
+	__u64 signal;
+
+	if (ASKS || !first || (__s32)(now - READ(c->seen)) <= (__s32)config.settle)
+		return;
+	signal = (void *)c - first;
+	OPAQUE(signal); /* else clang subtracts pointers in 32 bits */
+	signal /= sizeof(*c);
+	if (signal / WAYS > BAKED(conn_mask)) /* it is half open */
+		return;
+	signal |= (__u64)SIGNAL_COLLISION << 32 | (__u64)server_port << SIGNAL_PORT_SHIFT;
+	bpf_ringbuf_output(&signals, &signal, sizeof(signal), 0);
+}
+
 /* Does the client keep an entry with this server? Sets the flow to the server's service. */
 __noinline int keeps_entry(struct flow *f, __u32 number, __u32 claim)
 {
@@ -61,9 +81,12 @@ __noinline int keeps_entry(struct flow *f, __u32 number, __u32 claim)
 	seen = READ(c->seen);
 	if (is_expired(meta, f->now - seen))
 		return 0;
-	if (claim < STATES ? !yields_to_copy(state_of(meta), claim, f->since - seen) :
-			     claim == CLAIM_OF_ERROR || !yields_to_packet(state_of(meta), f->now - seen))
+	if (claim < STATES ? !yields_to_copy(state_of(meta), claim, f->since - seen) : claim == CLAIM_OF_ERROR)
 		return 1;
+	if (claim == CLAIM_OF_PACKET && !yields_to_packet(state_of(meta), f->now - seen)) {
+		request_probe(c, f->now, 0);
+		return 1;
+	}
 	if (!ASKS)
 		delete_conn(c, f->key);
 	return 0;

@@ -5,7 +5,7 @@
  * in:       service, client address and port, event
  * out:      real, real_number; the entry's state and time
  * maps:     conns, embryos, locks, loads, reals (read), services, pool, traffic
- * verdicts: no_connection, awaited, removed, no_service, no_server, contended, broken
+ * verdicts: no_connection, awaited, removed, no_service, no_server, collision, contended, broken
  *
  * Looks for the flow's entry in both tables; without one, open.h makes it.
  */
@@ -17,6 +17,7 @@
 #include "connection_log.h"
 #include "open.h"
 #include "redispatch.h"
+#include "second_connection.h"
 #include "unknown.h"
 
 /*
@@ -305,6 +306,8 @@ static __always_inline __u32 find_connection(struct packet *p)
 	if (!o)
 		return VERDICT_BROKEN;
 	describe_opening(o, p);
+	if (meets_first_connection(p, o))
+		return VERDICT_COLLISION;
 	OPAQUE(message); /* else clang subtracts pointers in 32 bits */
 	real = connect_flow(p->ctx, o, message + sizeof(struct udphdr));
 	if (logs_connections())

@@ -5,7 +5,7 @@
  * in:       a client's flow, its server
  * out:      its local address and port; or whose they are
  * maps:     given_ports, given_embryos, local_ports, sources (read, write), local_addresses; those of table; locks
- * verdicts: no_port, contended
+ * verdicts: no_port, collision, contended
  *
  * A request's port lies beside its connection: at the same place of another table (given_port.h). A reply finds its
  * client by server, local address and port (local_ports). Which port a connection gets, free_port.h says.
@@ -57,12 +57,36 @@ static __always_inline void begin_connection(struct local_port *at, struct outgo
 	o->local = (o->local & (LOCALS - 1)) | flags;
 }
 
-/* Gives the flow a port, and writes it beside its entry; 0: none is free. The flow is locked. */
-static __always_inline int give_port(struct outgoing *o, struct holder *h)
+/* Does a client's flow stand for all its connections to several ports? */
+static __always_inline int has_many_ports(const struct service *service)
 {
+	return service && (service->mark || !service->port || service->ftp);
+}
+
+/*
+ * The flow's local port is for another port of its server, and an entry has room for only one. So a datagram gets the
+ * same local port at o->place, if that is free. A TCP segment is not of the entry's connection: second_connection.h
+ */
+static __always_inline int acquire_same_port(struct outgoing *o, const struct given_port *given)
+{
+	struct local_port *at = AT(local_ports, o->place);
+
+	o->refusal = VERDICT_COLLISION;
+	if (!at || o->protocol == IPPROTO_TCP)
+		return 0;
+	o->port = given->port;
+	o->local = given->local & (LOCALS - 1);
+	o->held = READ(at->key);
+	return !(o->held & KEY_LOCK) && take_port(o);
+}
+
+/* Gives the flow a port, and writes it beside its entry; 0: none is free. The flow is locked. */
+static __always_inline int give_port(struct outgoing *o, struct holder *h, const struct given_port *given)
+{
+	int keeps = given->owner == h->owner && o->event != EV_SYN && has_many_ports(AT(services, o->flow.service));
 	struct local_port *at;
 
-	if (!acquire_port(o)) /* the client sends again */
+	if (!(keeps ? acquire_same_port(o, given) : acquire_port(o))) /* the client sends again */
 		return 0;
 	at = AT(local_ports, o->place);
 	if (!at)
@@ -70,7 +94,8 @@ static __always_inline int give_port(struct outgoing *o, struct holder *h)
 	bind_port(at, o->real, o->server_port, o->protocol, o->local, o->port);
 	begin_connection(at, o);
 	assign_port(at, &o->flow);
-	write_given(h->given, o->port, o->local, h->owner);
+	if (!keeps)
+		write_given(h->given, o->port, o->local, h->owner);
 	publish_port(at, o->flow.key);
 	o->log.due = 1;
 	return 1;
@@ -175,7 +200,7 @@ __noinline int find_port(struct outgoing *o)
 			leave_fast_path(o, &h);
 			found = 1;
 		} else {
-			found = give_port(o, &h);
+			found = give_port(o, &h, &given);
 		}
 	}
 	unlock_key(lock);

@@ -150,9 +150,6 @@ static __always_inline struct endpoint *source_endpoint(struct packet *p)
 	return e;
 }
 
-/* Services whose servers have other ports than the service, or several. */
-#define WILDCARDS (FEATURE_RULES | FEATURE_PORTS | FEATURE_FTP)
-
 /*
  * The number of a server of a wildcard service, or 0. Sets `first` if there is any NAT server at this
  * address.

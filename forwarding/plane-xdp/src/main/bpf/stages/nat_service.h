@@ -27,6 +27,9 @@ struct {
 	__type(value, struct virtual_endpoint);
 } askers SEC(".maps");
 
+/* Services whose servers have other ports than the service, or several. */
+#define WILDCARDS (FEATURE_RULES | FEATURE_PORTS | FEATURE_FTP)
+
 struct nat_lookup {
 	struct nat_client key;
 	struct virtual_endpoint vip;
@@ -60,6 +63,22 @@ __noinline int store_vip(void)
 	return bpf_map_update_elem(&askers, &a->key, &a->vip, BPF_ANY);
 }
 
+/* Fills in all but the server and its port. */
+static __always_inline void describe_request(struct nat_lookup *a, struct packet *p)
+{
+	__builtin_memset(a, 0, sizeof(*a));
+	if (is_ipv6(p)) {
+		a->key.client = *address_of(&p->ip6->saddr);
+		a->vip.address = *address_of(&p->ip6->daddr);
+	} else {
+		a->key.client.word[0] = p->ip->saddr;
+		a->vip.address.word[0] = p->ip->daddr;
+	}
+	a->key.client_port = p->source_port;
+	a->key.protocol = p->protocol;
+	a->vip.port = p->destination_port;
+}
+
 /* Stores the destination of a request, once its server is known. */
 static __always_inline void remember_vip(struct packet *p)
 {
@@ -69,19 +88,9 @@ static __always_inline void remember_vip(struct packet *p)
 
 	if (!a || !service || !service->mark || p->real->method != METHOD_NAT)
 		return;
-	__builtin_memset(a, 0, sizeof(*a));
-	if (is_ipv6(p)) {
-		a->key.client = *address_of(&p->ip6->saddr);
-		a->vip.address = *address_of(&p->ip6->daddr);
-	} else {
-		a->key.client.word[0] = p->ip->saddr;
-		a->vip.address.word[0] = p->ip->daddr;
-	}
+	describe_request(a, p);
 	a->key.real = p->real_number;
-	a->key.client_port = p->source_port;
 	a->key.server_port = server_port(service, p->real, p->destination_port);
-	a->key.protocol = p->protocol;
-	a->vip.port = p->destination_port;
 	store_vip();
 }
 

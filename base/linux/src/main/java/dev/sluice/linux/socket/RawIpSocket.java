@@ -48,12 +48,14 @@ public final class RawIpSocket implements AutoCloseable {
   static final int IP_TTL = 2;
   private static final int IP_HDRINCL = 3;
   private static final int IP_FREEBIND = 15;
+  private static final int IP_TRANSPARENT = 19;
   private static final int IPV6_CHECKSUM = 7;
   static final int IPV6_UNICAST_HOPS = 16;
   private static final int IPV6_HDRINCL = 36;
   static final int IPV6_RECVPKTINFO = 49;
   static final int IPV6_RECVHOPLIMIT = 51;
   private static final int IPV6_RECVTCLASS = 66;
+  private static final int IPV6_TRANSPARENT = 75;
   private static final int IPV6_FREEBIND = 78;
 
   static final ValueLayout.OfInt NET_INT = JAVA_INT_UNALIGNED.withOrder(BIG_ENDIAN);
@@ -256,6 +258,11 @@ public final class RawIpSocket implements AutoCloseable {
   /** Whether {@link #bind} takes an address that the machine does not have (yet). */
   public void setFreebind(boolean on) {
     set(IP_FREEBIND, "IP_FREEBIND", IPV6_FREEBIND, "IPV6_FREEBIND", on);
+  }
+
+  /** Whether the socket may also send from an address that the machine does not have. */
+  public void setTransparent(boolean on) {
+    set(IP_TRANSPARENT, "IP_TRANSPARENT", IPV6_TRANSPARENT, "IPV6_TRANSPARENT", on);
   }
 
   /** Whether what is sent begins with the caller's own IP header. */

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  * ACK (RFC 9293 3.10.7.4), which carries the numbers that a reset needs; nobody else here knows
  * them.
  *
- * @param local an address of this machine, with the port that the peer is connected to
+ * @param local the address and port that the peer is connected to
  */
 public record TcpProbe(InetSocketAddress local, InetSocketAddress peer) {
   private static final System.Logger LOG = System.getLogger(TcpProbe.class.getName());
@@ -25,14 +25,28 @@ public record TcpProbe(InetSocketAddress local, InetSocketAddress peer) {
 
   /** Sends each probe once, as far as that is possible: none from an address that is not here. */
   public static void send(List<TcpProbe> probes) {
-    probes.stream()
-        .collect(Collectors.groupingBy(probe -> probe.local.getAddress()))
-        .forEach(TcpProbe::send);
+    send(probes, false);
   }
 
-  private static void send(InetAddress from, List<TcpProbe> probes) {
+  /**
+   * Sends each probe once, also from the address of a client whose packets this machine forwards.
+   */
+  public static void sendTransparently(List<TcpProbe> probes) {
+    send(probes, true);
+  }
+
+  private static void send(List<TcpProbe> probes, boolean transparent) {
+    probes.stream()
+        .collect(Collectors.groupingBy(probe -> probe.local.getAddress()))
+        .forEach((from, group) -> send(from, group, transparent));
+  }
+
+  private static void send(InetAddress from, List<TcpProbe> probes, boolean transparent) {
     try (var socket = RawIpSocket.open(RawIpSocket.Family.of(from), TCP);
         Arena arena = Arena.ofConfined()) {
+      if (transparent) {
+        socket.setTransparent(true);
+      }
       socket.bind(from);
       MemorySegment packet = arena.allocate(HEADER_BYTES);
       for (TcpProbe probe : probes) {

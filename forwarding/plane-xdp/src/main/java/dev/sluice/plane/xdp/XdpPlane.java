@@ -33,6 +33,7 @@ import dev.sluice.plane.xdp.connection.EvictionWatch;
 import dev.sluice.plane.xdp.flood.FloodMonitor;
 import dev.sluice.plane.xdp.flood.SynProxies;
 import dev.sluice.plane.xdp.flood.SynProxySwitch;
+import dev.sluice.plane.xdp.inspect.CollisionProbes;
 import dev.sluice.plane.xdp.inspect.LogRing;
 import dev.sluice.plane.xdp.inspect.Redispatches;
 import dev.sluice.plane.xdp.inspect.ServerQuestion;
@@ -120,6 +121,7 @@ public final class XdpPlane implements Plane {
   private final Tracer tracer;
   private final LogRing log;
   private final Redispatches redispatches;
+  private final CollisionProbes collisions;
   private final ServerQuestion question;
   private final PlaneClock clock;
   private final PlaneSettings settings;
@@ -184,9 +186,13 @@ public final class XdpPlane implements Plane {
     recorder = new Recorder(maps, devices);
     tracer = new Tracer(maps, tables::trace);
     log = new LogRing(maps, pins.fs(), pins.path());
+    collisions = new CollisionProbes(maps, main, readings, clock);
     redispatches =
         new Redispatches(
-            maps, readings, place -> synProxies.retry(place, clock.now(), clock.perSecond()));
+            maps,
+            readings,
+            place -> synProxies.retry(place, clock.now(), clock.perSecond()),
+            collisions::onSignal);
     question = new ServerQuestion(maps);
     readings.publish(tables.services());
     shared =
@@ -734,9 +740,17 @@ public final class XdpPlane implements Plane {
     return redispatches.fd();
   }
 
-  /** Tells the listener at which servers handshakes fail. */
+  /** Tells the listener at which servers handshakes fail, and probes entries that may be stale. */
   public void onSignals() {
     redispatches.onSignals();
+    if (devices != null) {
+      TcpProbe.sendTransparently(takeCollisionProbes());
+    }
+  }
+
+  /** A plane without devices sends no probes, so tests can read them. */
+  List<TcpProbe> takeCollisionProbes() {
+    return collisions.take();
   }
 
   @Override

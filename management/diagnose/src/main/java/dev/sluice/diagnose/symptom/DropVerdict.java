@@ -44,8 +44,8 @@ public enum DropVerdict {
           "set 'lost_server reset' in the virtual_server, so that these clients connect again; drain a server before you remove it")),
   COLLISION(
       Fault.of(
-          "a client uses the same source port for another NAT service with the same real server, whose replies could not be told apart",
-          "give each service its own port or address on the servers, or use 'lb_kind FNAT'")),
+          "a client has another connection from the same source port to the same real server, through another NAT service or to another port of this one",
+          "give each service its own port or address on the servers, or use 'lb_kind FNAT' with one port in each service")),
   NO_PORT(
       Fault.of(
           "full NAT has no free local port",

@@ -209,7 +209,7 @@ public final class WhichAnswers {
           "drop_packet of lvs_settings drops some new connections now; the client's next try may"
               + " succeed";
       case "collision" ->
-          "the client has a connection with the same server from this port, through another service";
+          "the client has a connection with the same server from this port, through another service or to another port";
       case "bypassed" ->
           "no server is usable, and cache_bypass sends the packets on to their own destination";
       default ->

@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.LongConsumer;
 
 /**
  * Turns what {@code stages/server_watch.h} reports into events: handshakes that fail, refused
@@ -28,6 +29,7 @@ public final class Redispatches {
   private final PlaneMaps maps;
   private final TableReader readings;
   private final IntConsumer refusedProxy;
+  private final LongConsumer collision;
   private final RingBuffer signals;
   private final MemorySegment streaks;
   private final List<PlaneEvent> moves = new ArrayList<>();
@@ -36,8 +38,11 @@ public final class Redispatches {
 
   /**
    * @param refusedProxy gets the place of a port whose server has refused the SYN proxy
+   * @param collision gets each {@code SIGNAL_COLLISION}
    */
-  public Redispatches(PlaneMaps maps, TableReader readings, IntConsumer refusedProxy) {
+  public Redispatches(
+      PlaneMaps maps, TableReader readings, IntConsumer refusedProxy, LongConsumer collision) {
+    this.collision = collision;
     this.maps = maps;
     this.readings = readings;
     this.refusedProxy = refusedProxy;
@@ -76,6 +81,8 @@ public final class Redispatches {
         refusedProxy.accept((int) signal);
       } else if (signal >>> Integer.SIZE == Layout.SIGNAL_REFUSED_DATAGRAM) {
         event((int) signal, PlaneEvent.DatagramRefused::new).ifPresent(events::add);
+      } else if ((short) (signal >>> Integer.SIZE) == Layout.SIGNAL_COLLISION) {
+        collision.accept(signal);
       } else {
         event((int) signal, PlaneEvent.HandshakesFailed::new).ifPresent(events::add);
       }

@@ -163,6 +163,8 @@ public final class Layout {
   public static final int SIGNAL_FAILURES = 0;
   public static final int SIGNAL_REFUSED_PROXY = 1;
   public static final int SIGNAL_REFUSED_DATAGRAM = 2;
+  public static final int SIGNAL_COLLISION = 3;
+  public static final int SIGNAL_PORT_SHIFT = 48;
   public static final int USED_HOPS = 4096;
   public static final int USED_HOP_STRIDE = 1021;
   public static final int PREFIX_WORDS = 1024;

@@ -8,10 +8,12 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.lvs.connection.SharedConnection.LocalPort;
 import dev.sluice.lvs.connection.SharedConnection.Numbers;
 import dev.sluice.plane.xdp.layout.AddressBytes;
+import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.ServiceIndex;
 import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.layout.TableDescription;
 import java.lang.foreign.MemorySegment;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
@@ -98,6 +100,17 @@ public final class PortTable {
     known = new InetAddress[addressMask + 1];
   }
 
+  /** The ports of this version's plane. */
+  public static PortTable of(PlaneMaps maps) {
+    return new PortTable(
+        TableDescription.ours(),
+        maps.map(Layout.GIVEN_PORTS_MAP).mmap(),
+        maps.map(Layout.GIVEN_EMBRYOS_MAP).mmap(),
+        maps.map(Layout.LOCAL_PORTS_MAP).mmap(),
+        maps.map(Layout.PROXIED_PORTS_MAP).mmap(),
+        maps.localAddresses);
+  }
+
   /** A connection's port as it lies in memory, and the number of its address. */
   public record Given(short port, int address) {}
 
@@ -137,6 +150,36 @@ public final class PortTable {
     return key(place) == connection
         && port(place) == port.port
         && (ports.get(JAVA_SHORT, at + address) & addressMask) == port.address;
+  }
+
+  /**
+   * Finds a connection's port where this version's {@code place_of_port} puts it.
+   *
+   * @param serverPorts the ports of the server that the connection may go to
+   * @return null: it goes to none of them
+   */
+  public @Nullable LocalPort find(
+      long connection, Given port, InetAddress server, Protocol of, int... serverPorts) {
+    int family = AddressBytes.family(server);
+    long local = shortAddress(address(port.address, family)) * Layout.OTHER_HASH;
+    long endpoint = shortAddress(server) | (long) of.number() << 48;
+    for (int candidate : serverPorts) {
+      long at = endpoint | (long) ServiceIndex.port(candidate) << 32;
+      long begin = (at * Layout.SERVICE_HASH + local) >>> Layout.SET_SHIFT;
+      long place = (begin + ServiceIndex.port(port.port & 0xffff)) & (size() - 1);
+      if (isOf(place, connection, port)) {
+        return read(place, family);
+      }
+    }
+    return null;
+  }
+
+  /** {@code short_address} of stages/free_port.h. */
+  private static long shortAddress(InetAddress address) {
+    return Integer.toUnsignedLong(
+        address instanceof Inet6Address
+            ? AddressBytes.endpointHash(address.getAddress())
+            : ServiceIndex.address(address));
   }
 
   /**

@@ -1,0 +1,279 @@
+package dev.sluice.plane.xdp;
+
+import static dev.sluice.config.model.forwarding.ForwardingMethod.FULLNAT;
+import static dev.sluice.config.model.forwarding.ForwardingMethod.NAT;
+import static dev.sluice.plane.xdp.RedispatchRig.FIRST;
+import static dev.sluice.plane.xdp.RedispatchRig.SERVER_FIRST;
+import static dev.sluice.plane.xdp.RedispatchRig.acceptance;
+import static dev.sluice.plane.xdp.RedispatchRig.ack;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat;
+import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.forwarding.Tunnel;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.lab.Command;
+import dev.sluice.linux.socket.TcpProbe;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Features;
+import dev.sluice.lvs.ServiceTable.Lost;
+import dev.sluice.lvs.ServiceTable.MarkRule;
+import dev.sluice.lvs.ServiceTable.Persistence;
+import dev.sluice.lvs.ServiceTable.Ports;
+import dev.sluice.lvs.ServiceTable.Real;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.ServiceTable.Scheduling;
+import dev.sluice.plane.xdp.PortRig.Family;
+import dev.sluice.plane.xdp.Rig.Hook;
+import dev.sluice.plane.xdp.layout.Verdict;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A client uses one source port for two destinations of a service, which share one entry. */
+@Tag("xdp")
+@Tag("netns")
+@ParameterizedClass
+@CsvSource({"XDP, IPV4", "XDP, IPV6", "TC, IPV4", "TC, IPV6"})
+class SharedClientPortTest {
+  private static final int CLIENT_PORT = 4000;
+  private static @Nullable ForwardNet net;
+
+  /** The services with several ports, and two ways for a connection to have a local port. */
+  enum Kind {
+    ALL_PORTS(0, FULLNAT),
+    FTP(21, FULLNAT),
+    MARK(0, FULLNAT),
+    NAT_BEHIND_SYN_PROXY(0, NAT);
+
+    final int port;
+    final ForwardingMethod method;
+
+    Kind(int port, ForwardingMethod method) {
+      this.port = port;
+      this.method = method;
+    }
+  }
+
+  @Parameter(0)
+  Hook hook = Hook.XDP;
+
+  @Parameter(1)
+  Family family = Family.IPV4;
+
+  @BeforeAll
+  static void openNet() {
+    Assumptions.assumeTrue(Rig.isRoot(), "needs root");
+    Assumptions.assumeTrue(
+        Stream.of("ip", "ethtool").allMatch(name -> Command.find(name).isPresent()),
+        "needs iproute2 and ethtool");
+    net = new ForwardNet();
+  }
+
+  @AfterAll
+  static void closeNet() {
+    if (net != null) {
+      net.close();
+    }
+  }
+
+  private void run(BiConsumer<PortRig, RedispatchRig> test) {
+    PortRig.run(
+        Objects.requireNonNull(net),
+        hook,
+        family,
+        ports -> test.accept(ports, new RedispatchRig(ports, hook, family, FULLNAT)));
+  }
+
+  private void serve(RedispatchRig r, Kind kind) {
+    if (kind == Kind.NAT_BEHIND_SYN_PROXY) {
+      r.features = r.features.withSynProxy(SynProxy.ON);
+    }
+    r.persistent();
+    VirtualServer.Key key =
+        kind == Kind.MARK ? mark() : Rig.key(Protocol.TCP, family.vip, kind.port);
+    serve(r, key, kind.method, kind.port, r.persistence);
+  }
+
+  private void serve(
+      RedispatchRig r,
+      VirtualServer.Key key,
+      ForwardingMethod method,
+      int serverPort,
+      Persistence persistence) {
+    FullNat seen =
+        method == NAT
+            ? FullNat.PLAIN
+            : new FullNat(List.of(Rig.ip(family.locals + 1)), ClientAddress.HIDDEN);
+    var address = new RealKey(Rig.ip(family.server), serverPort);
+    var server = new Real(address, 1, method, 0, 0, Tunnel.ipip(), seen, Lost.NO);
+    Features features = key.protocol() == Protocol.UDP ? Features.NONE : r.features;
+    var vip = new ServiceTable.Prefix(Rig.ip(family.vip), family == Family.IPV6 ? 128 : 32);
+    var rule = new MarkRule(7, version(), "", null, vip, null, Ports.ALL, Ports.ALL);
+    r.rig.apply(
+        new ServiceTable(
+            List.of(
+                new ServiceTable.Service(
+                    key, Scheduling.of("rr"), persistence, features, List.of(server))),
+            key.mark() == 0 ? List.of() : List.of(rule)));
+  }
+
+  private int version() {
+    return family == Family.IPV6 ? 6 : 4;
+  }
+
+  private VirtualServer.Key mark() {
+    return VirtualServer.Key.ofMark(7, version());
+  }
+
+  /** The client's last segment of a handshake, and the SYN that its server got. */
+  private record Connection(Segment ack, Segment atServer) {
+    Segment reply(int flags) {
+      return atServer.answer(SERVER_FIRST + 1, atServer.sequence() + 1, flags);
+    }
+
+    TcpProbe probe() {
+      return new TcpProbe(
+          new InetSocketAddress(Rig.ip(atServer.from()), atServer.port()),
+          new InetSocketAddress(Rig.ip(atServer.to()), atServer.toPort()));
+    }
+  }
+
+  private static Connection connect(RedispatchRig r, int toPort) {
+    Segment out = r.forward(r.syn(CLIENT_PORT, toPort));
+    if (out.flags() != Frame.SYN) {
+      Segment call = r.forward(ack(out));
+      r.forward(acceptance(call));
+      return new Connection(ack(out), call);
+    }
+    Segment answer = r.forward(acceptance(out));
+    assertThat(answer.port()).isEqualTo(toPort);
+    r.forward(ack(answer));
+    return new Connection(ack(answer), out);
+  }
+
+  private static void assertWorks(RedispatchRig r, Connection connection) {
+    assertThat(r.forward(connection.reply(Frame.ACK)).port()).isEqualTo(connection.ack.toPort());
+    assertThat(r.forward(connection.ack))
+        .extracting(Segment::port, Segment::toPort, Segment::acknowledges)
+        .containsExactly(
+            connection.atServer.port(), connection.atServer.toPort(), SERVER_FIRST + 1);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void theSecondConnectionIsDroppedAndCountedWhileTheFirstIsOpen(Kind kind) {
+    run((_, r) -> {
+      serve(r, kind);
+      Connection first = connect(r, 21);
+      r.pass(30);
+      Segment second = r.syn(CLIENT_PORT, 2001);
+      for (int flags : new int[] {Frame.SYN, Frame.ACK, Frame.FIN | Frame.ACK, Frame.RST}) {
+        assertThat(r.send(second.next(5, 6, flags))).as("flags %d", flags).isNull();
+      }
+      assertThat(r.rig.verdict(Verdict.COLLISION)).isEqualTo(4);
+      r.pass(300);
+      assertWorks(r, first);
+
+      r.forward(first.ack.next(FIRST + 1, first.ack.acknowledges(), Frame.FIN | Frame.ACK));
+      assertThat(r.send(second)).as("while the first is half closed").isNull();
+      r.forward(first.reply(Frame.FIN | Frame.ACK));
+      assertWorks(r, connect(r, 2001));
+    });
+  }
+
+  @Test
+  void anUnansweredHandshakeKeepsTheEntryForAFewSecondsOnly() {
+    run((_, r) -> {
+      serve(r, Kind.ALL_PORTS);
+      r.forward(r.syn(CLIENT_PORT, 2000));
+      r.pass(3);
+      assertThat(r.send(r.syn(CLIENT_PORT, 2001))).isNull();
+      r.pass(2);
+      assertWorks(r, connect(r, 2001));
+    });
+  }
+
+  /** The server answers the probe with a reset, as it no longer has the first connection. */
+  private static void assertStaleEntryGivesWay(RedispatchRig r, Connection first, int toPort) {
+    r.pass(30);
+    assertThat(r.send(r.syn(CLIENT_PORT, toPort))).isNull();
+    r.rig.plane.onSignals();
+    assertThat(r.rig.plane.takeCollisionProbes()).containsExactly(first.probe());
+    r.forward(first.atServer.answer(0, 0, Frame.RST));
+    r.pass(1);
+    assertWorks(r, connect(r, toPort));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aStaleEntryGivesWayToTheRepeatedSyn(Kind kind) {
+    run((_, r) -> {
+      serve(r, kind);
+      assertStaleEntryGivesWay(r, connect(r, 30_000), 2001);
+    });
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"NAT", "FULLNAT"})
+  void twoDestinationsOfAMarkThatLeadToOneServerPortCollideToo(ForwardingMethod method) {
+    run((_, r) -> {
+      serve(r, mark(), method, 8080, Persistence.NONE);
+      Connection first = connect(r, 2000);
+      assertThat(r.send(r.syn(CLIENT_PORT, 2001))).isNull();
+      assertWorks(r, first);
+      assertStaleEntryGivesWay(r, first, 2001);
+    });
+  }
+
+  @Test
+  void aStaleEntryOfAnotherNatServiceGivesWayToo() {
+    run((_, r) -> {
+      List<Real> server = List.of(new Real(r.key(1), 1, NAT));
+      r.otherServices =
+          Stream.of(81, 82)
+              .map(port ->
+                  new ServiceTable.Service(Rig.key(Protocol.TCP, family.vip, port), "rr", server))
+              .toList();
+      r.serve(0);
+      assertStaleEntryGivesWay(r, connect(r, 81), 82);
+    });
+  }
+
+  @Test
+  void datagramsToTwoPortsKeepOneLocalPort() {
+    run((ports, r) -> {
+      r.persistent();
+      serve(r, Rig.key(Protocol.UDP, family.vip, 0), FULLNAT, 0, r.persistence);
+      var localPorts =
+          Stream.of(2000, 2001, 2000, 2001)
+              .map(toPort -> {
+                var datagram =
+                    new Ends(family.clients + 1, CLIENT_PORT, family.vip, toPort, Ends.DATAGRAM);
+                Ends sent = Objects.requireNonNull(ports.send(datagram));
+                var reply =
+                    new Ends(sent.to(), sent.toPort(), sent.from(), sent.port(), Ends.DATAGRAM);
+                assertThat(Objects.requireNonNull(ports.send(reply)).port()).isEqualTo(toPort);
+                return sent.port();
+              })
+              .toList();
+      assertThat(localPorts).containsOnly(localPorts.getFirst());
+    });
+  }
+}
