@@ -15,6 +15,7 @@ module dev.sluice.api {
   exports dev.sluice.api.event;
   exports dev.sluice.api.input;
   exports dev.sluice.api.ipvs;
+  exports dev.sluice.api.loss;
   exports dev.sluice.api.maintenance;
   exports dev.sluice.api.override;
   exports dev.sluice.api.problem;

@@ -29,6 +29,7 @@ record DaemonProblems(Subsystems parts, RuntimeDir runtime, EditedFiles edited) 
             parts.discovery.problems(),
             parts.overrides.problems(),
             parts.revisions.problems(),
+            parts.losses.problems(),
             edited.problems(),
             failingThreads(System.nanoTime()),
             edited.differing(),

@@ -14,6 +14,7 @@ import dev.sluice.daemon.reload.AddressWait;
 import dev.sluice.daemon.reload.ConfigurationLog;
 import dev.sluice.daemon.reload.HomeNamespace;
 import dev.sluice.daemon.reload.KeyFiles;
+import dev.sluice.daemon.reload.LossWatch;
 import dev.sluice.daemon.reload.ReferredFileWatch;
 import dev.sluice.daemon.reload.ReloadRule;
 import dev.sluice.daemon.reload.Reloader;
@@ -135,7 +136,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     core.eachSecond(
         List.of(
             () -> parts.plane.tick(parts.watch::tick),
-            this::lookAtAdverts,
+            parts::pollAdverts,
             parts.rivals::tick,
             parts.loopback::tick,
             parts.ipvs::tick,
@@ -148,6 +149,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
             parts.events::tick,
             parts.connectionLog::tick,
             reloader::tick,
+            parts.losses::tick,
             new ReferredFileWatch(configuration::get, parts.director::post, StateFile.thread())
                 ::tick,
             answers::tick,
@@ -156,12 +158,6 @@ final class Engine implements Supervision.Subject, AutoCloseable {
             parts::pollFirewall,
             TemporarySysctls::tick,
             parts::reclaimHeap));
-  }
-
-  private void lookAtAdverts() {
-    if (parts.watch.asksVrrp()) {
-      parts.vrrp.states(states -> core.soon(() -> parts.watch.heard(states)));
-    }
   }
 
   /**
@@ -283,6 +279,11 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     @Override
     public VrrpSnapshot vrrp() {
       return parts.vrrp.snapshot();
+    }
+
+    @Override
+    public void changed(LossWatch.Change change) {
+      configuration.watchClients(change);
     }
 
     @Override

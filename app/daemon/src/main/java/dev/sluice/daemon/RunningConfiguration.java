@@ -7,6 +7,8 @@ import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.KeyFiles;
+import dev.sluice.daemon.reload.LossWatch;
+import dev.sluice.daemon.reload.ServiceImpacts;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.override.OverrideText;
 import dev.sluice.director.override.Overrides;
@@ -138,6 +140,12 @@ final class RunningConfiguration {
     loaded = parts.choice.judged(file); // the plane may have changed since it was read
     keys = files;
     parts.firewall.lookSoon();
+  }
+
+  /** Reports a change to the {@link LossWatch}; from any thread but the core's. */
+  void watchClients(LossWatch.Change change) {
+    var impacts = ServiceImpacts.between(plan(change.before()), plan(change.after()));
+    parts.core.soon(() -> parts.losses.onChange(change, impacts));
   }
 
   /** The services of a configuration. */

@@ -33,6 +33,7 @@ import dev.sluice.daemon.override.OverrideKeeper;
 import dev.sluice.daemon.plane.PlaneChoice;
 import dev.sluice.daemon.process.HeapReclaimer;
 import dev.sluice.daemon.process.RunOptions;
+import dev.sluice.daemon.reload.LossWatch;
 import dev.sluice.daemon.reload.ReloadFiles;
 import dev.sluice.daemon.sync.SyncService;
 import dev.sluice.daemon.vrrp.VrrpService;
@@ -97,6 +98,7 @@ final class Subsystems {
   final ServiceWatch watch;
   final ServiceFacts services;
   final RivalWatch rivals;
+  final LossWatch losses;
   final SyncDaemons daemons;
   final Ipvs ipvs;
   final OverrideKeeper overrides;
@@ -151,6 +153,7 @@ final class Subsystems {
         new ServiceWatch(director.view(), core::soon, this::append, director::post, vrrp::announce);
     services = new ServiceFacts(director.view(), plane::get, watch, checks::snapshot);
     rivals = new RivalWatch(vrrp::snapshot, vrrp::states, watch, core::soon, this::append);
+    losses = new LossWatch(new LocalClients(watch.traffic(), director.view()));
     daemons = new SyncDaemons(director.view(), plane::table, sync.access(), choice);
     ipvs =
         new Ipvs(
@@ -271,6 +274,13 @@ final class Subsystems {
     if (opened != null) {
       firewall.tick();
       opened.firewall(firewall.translation());
+    }
+  }
+
+  /** Gives the watch the state of VRRP when it has asked for it. */
+  void pollAdverts() {
+    if (watch.asksVrrp()) {
+      vrrp.states(states -> core.soon(() -> watch.heard(states)));
     }
   }
 

@@ -23,7 +23,14 @@ class OpenEnumTest {
     assertThat(Api.from(StatusReport.SyncGroup.class, json)).isEqualTo(group);
     assertThat(Api.toJson(Serving.BY_MARK)).isEqualTo("\"by_mark\"");
     var rollout =
-        new RolloutAnswer(RolloutResult.ROLLED_BACK, List.of(), List.of(), List.of(), List.of());
+        new RolloutAnswer(
+            RolloutResult.ROLLED_BACK,
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of());
     assertThat(Api.toJson(rollout)).startsWith("{\"result\":\"rolled_back\",");
   }
 

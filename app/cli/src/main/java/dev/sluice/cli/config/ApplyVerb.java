@@ -32,7 +32,8 @@ public final class ApplyVerb implements Verb {
                 + " ends the trial.",
             "With --all, FILE and its includes go to every director of its cluster block. Each"
                 + " checks it; then the backups and at last the master try it. If a new or changed"
-                + " server fails its check, or a critical problem appears, all roll back.")
+                + " server fails its check, a critical problem appears, or a service loses most of its"
+                + " clients, all roll back. Services with too little traffic are listed as not verified.")
         .footer(
             "",
             "Exit status 1: the file was refused, and the previous configuration stays"
@@ -70,6 +71,7 @@ public final class ApplyVerb implements Verb {
                     + " them as --all does; for a director that has missed a change")
             .build());
     RolloutCall.declare(spec);
+    RolloutCall.declareClientOptions(spec);
     spec.addOption(OptionSpec.builder("--agent").type(boolean.class).hidden(true).build());
     Output.declare(spec);
   }

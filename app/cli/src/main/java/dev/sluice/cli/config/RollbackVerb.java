@@ -30,7 +30,7 @@ public final class RollbackVerb implements Verb {
                 + " first.",
             "The replaced file is kept as FILE.previous.",
             "With --all, it undoes the last 'apply --all' on every director, includes too, with the"
-                + " same checks and trial. Repeating it changes nothing more.")
+                + " same checks and trial, except that a loss of clients does not stop it. Repeating it changes nothing more.")
         .footer(
             "", "Exit status 3: there is nothing to roll back to, or the trial of --all failed.");
     RolloutCall.declare(spec);

@@ -62,6 +62,7 @@ final class Agent {
       case Step.Inspect(String salt) -> inspect(salt);
       case Step.Tolerate(List<String> broken) -> done(() -> brokenElsewhere = broken);
       case Step.Try(int seconds) -> done(() -> beginTrial(seconds));
+      case Step.CountClients(int seconds) -> new Step.Clients(machine.traffic(seconds));
       case Step.Plain.VERIFY -> verify();
       case Step.Warn(String text) -> done(() -> machine.warn(text));
       case Step.Plain.CONFIRM -> done(this::confirm);

@@ -66,7 +66,7 @@ record CatchUp(Goal.Apply goal, List<Member> members, SiteMap sites, RolloutOpti
           new Goal.Apply("the file of " + peer.name(), files, Map.of(), null, origin),
           members,
           sites,
-          new RolloutOptions(options.force(), skipped, options.dryRun()));
+          options.withSkipped(skipped));
     }
   }
 

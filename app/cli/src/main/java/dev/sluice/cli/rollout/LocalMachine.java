@@ -18,6 +18,7 @@ import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.TrafficReport;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.linux.FileError;
@@ -255,19 +256,28 @@ final class LocalMachine implements Machine {
 
   @Override
   public @Nullable KnownRevisions revisions() {
-    return DaemonQuestion.<Optional<KnownRevisions>>ask(
-            runtime,
-            daemon -> {
-              try {
-                return Optional.of(daemon.ask(new Request.Revise(null), KnownRevisions.class));
-              } catch (ControlClient.RefusedException e) {
-                if (!e.unknown()) {
-                  throw e;
-                }
-                return Optional.empty();
-              }
-            })
-        .orElse(null);
+    return askIfKnown(new Request.Revise(null), KnownRevisions.class).orElse(null);
+  }
+
+  @Override
+  public @Nullable TrafficReport traffic(int seconds) {
+    return askIfKnown(new Request.Traffic(seconds), TrafficReport.class).orElse(null);
+  }
+
+  /** Empty: the daemon is older than this request. */
+  private <T> Optional<T> askIfKnown(Request request, Class<T> answer) {
+    return DaemonQuestion.<Optional<T>>ask(
+        runtime,
+        daemon -> {
+          try {
+            return Optional.of(daemon.ask(request, answer));
+          } catch (ControlClient.RefusedException e) {
+            if (!e.unknown()) {
+              throw e;
+            }
+            return Optional.empty();
+          }
+        });
   }
 
   @Override

@@ -8,6 +8,7 @@ import dev.sluice.api.rollout.Revision;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.api.rollout.VipProbe;
+import dev.sluice.api.status.TrafficReport;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -24,6 +25,11 @@ interface Machine {
   RunningFiles running();
 
   Health health();
+
+  /**
+   * The counts of clients with this much history; null: the daemon is of a version without them.
+   */
+  @Nullable TrafficReport traffic(int seconds);
 
   /** Shows files to the daemon, which keeps running its own. */
   ChangePreview offer(Step.Offer offer);

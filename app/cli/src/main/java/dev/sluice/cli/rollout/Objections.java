@@ -1,5 +1,6 @@
 package dev.sluice.cli.rollout;
 
+import dev.sluice.cli.command.CommandException;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -20,6 +21,14 @@ final class Objections {
   /** The reasons, each followed by its remedy; empty: the change may begin. */
   List<String> refusals() {
     return List.copyOf(refusals);
+  }
+
+  /** Ends the trial with these reasons, unless {@code --force} overrides them. */
+  void failUnlessForced(List<String> reasons, String remedy) {
+    refuseUnlessForced(reasons, remedy);
+    if (!force) {
+      throw CommandException.failed(String.join("\n", refusals));
+    }
   }
 
   List<String> overridden() {

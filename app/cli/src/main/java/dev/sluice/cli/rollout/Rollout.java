@@ -6,6 +6,7 @@ import dev.sluice.api.rollout.RolloutAnswer;
 import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -24,11 +25,6 @@ import java.util.stream.Stream;
  * a stored warning.
  */
 final class Rollout {
-  /** Added to a trial for each director, for slow reloads and connections. */
-  private static final int SPARE_SECONDS = 60;
-
-  private static final int REASONS_SHOWN = 10;
-
   private final Goal goal;
   private final List<Member> members;
   private final SiteMap sites;
@@ -37,6 +33,8 @@ final class Rollout {
   private final Consumer<String> difference;
   private final Consumer<String> progress;
   private final Directors directors;
+  private final ClientRules clients;
+  private final Trials trials;
   private final List<Participant> all = new ArrayList<>();
   private final List<String> left = new ArrayList<>();
   private final List<Member> untouched = new ArrayList<>();
@@ -50,6 +48,7 @@ final class Rollout {
       List<Member> members,
       SiteMap sites,
       Function<Member, Session> connect,
+      Ticker ticker,
       RolloutOptions options,
       Consumer<String> difference,
       Consumer<String> progress) {
@@ -61,6 +60,8 @@ final class Rollout {
     this.objections = new Objections(options.force());
     this.difference = difference;
     this.progress = progress;
+    this.clients = new ClientRules(goal, options, directors, objections);
+    this.trials = new Trials(directors, objections, clients, ticker, progress);
   }
 
   RolloutAnswer run() {
@@ -100,6 +101,7 @@ final class Rollout {
 
   /** Collects what speaks against the change. A dry run does this too, so it changes nothing. */
   private void check(RolloutRules rules) {
+    clients.check(all, difference);
     new Inspections(goal, all, sites).check(directors, objections, difference);
     objections.refuseIfAny(rules.splitBrain(goal.command()));
     new NewAddresses(all, members, directors).check(objections, difference);
@@ -116,28 +118,27 @@ final class Rollout {
 
   /** Returns why the change must not be confirmed. */
   private List<String> tryAll(List<Participant> order, KeyPlan keys) {
-    int seconds =
-        order.stream()
-            .mapToInt(p -> p.preview().checkSeconds() + HealthGate.GRACE_SECONDS + SPARE_SECONDS)
-            .sum();
+    int seconds = Trials.maxSeconds(order, options);
     try {
-      List<Participant> passed = new ArrayList<>();
       for (List<Participant> site : sites.split(order)) {
+        Member first = site.getFirst().member();
+        trials.beginSite(sites.siteOf(first), sites.beside(first, all));
         for (Participant director : site) {
-          beginTrial(director, keys, seconds);
-          if (verify(director, progress)) {
-            passed.add(director);
-          }
+          giveKey(director, keys);
+          tried.add(director.name());
+          trials.run(director, seconds);
         }
+        trials.finishSite(site.contains(order.getFirst()) ? options.watch() : Duration.ZERO);
         if (!site.contains(order.getLast())) {
-          verifySite(site.getFirst().member(), passed);
+          verifySite(first);
         }
       }
       if (goal instanceof Goal.Apply && !order.isEmpty()) {
         new SyncRules(all, members).verify(directors, objections);
       }
       // The first ones have met the new configuration of the others only now.
-      passed.forEach(director -> verify(director, _ -> {}));
+      trials.verifyDirectorsAgain();
+      trials.verifyClientsAgain();
       if (!order.isEmpty() || !left.isEmpty()) {
         all.forEach(
             director -> store(director, new Step.Warn(warning(director, !director.changes()))));
@@ -148,24 +149,20 @@ final class Rollout {
     }
   }
 
-  private void beginTrial(Participant director, KeyPlan keys, int seconds) {
+  private void giveKey(Participant director, KeyPlan keys) {
     Optional<Step> key = keys.stepFor(director);
     if (key.isPresent()) {
       store(director, key.get());
       progress.accept(director.name() + ": received the key " + director.preview().keyFile());
     }
-    tried.add(director.name());
-    tell(director, new Step.Try(seconds));
-    progress.accept(
-        director.name() + ": on trial" + (director.state().serves() ? ", serving clients" : ""));
   }
 
   /** What shows only when a whole site runs the file must show before the next site gets it. */
-  private void verifySite(Member of, List<Participant> passed) {
+  private void verifySite(Member of) {
     if (goal instanceof Goal.Apply) {
       new SyncRules(all, members).verifyAmong(sites.beside(of, all), directors, objections);
     }
-    passed.forEach(director -> verify(director, _ -> {}));
+    trials.verifyDirectorsAgain();
     passedSites.add(sites.siteOf(of));
   }
 
@@ -178,44 +175,6 @@ final class Rollout {
           reason(e)
               + "\nfix that, or change only the others with "
               + RolloutOptions.skipping(List.of(director.name())));
-    }
-  }
-
-  /** False: it has failed, and {@code --force} goes on. */
-  private boolean verify(Participant director, Consumer<String> report) {
-    String prefix = director.name() + ": ";
-    Set<String> shown = new HashSet<>();
-    while (true) {
-      Step.Verdict verdict =
-          directors.ask(director.member(), Step.Plain.VERIFY, Step.Verdict.class);
-      List<String> reasons = new ArrayList<>();
-      verdict.reasons().stream()
-          .limit(REASONS_SHOWN)
-          .forEach(reason -> reasons.add(prefix + reason));
-      if (verdict.reasons().size() > REASONS_SHOWN) {
-        reasons.add(prefix + "and " + (verdict.reasons().size() - REASONS_SHOWN) + " more");
-      }
-      switch (verdict.result()) {
-        case WAITING ->
-            reasons.stream()
-                .limit(1)
-                .filter(shown::add)
-                .forEach(reason -> report.accept(reason + " (waiting)"));
-        case PASSED -> {
-          reasons.forEach(report);
-          report.accept(prefix + "passed");
-          return true;
-        }
-        case FAILED -> {
-          String remedy = "fix that; only if the failure is expected, go on with --force";
-          objections.refuseUnlessForced(reasons, remedy);
-          if (!options.force()) {
-            throw CommandException.failed(String.join("\n", objections.refusals()));
-          }
-          progress.accept(prefix + "FAILED, going on because of --force");
-          return false;
-        }
-      }
     }
   }
 
@@ -377,6 +336,8 @@ final class Rollout {
         members.stream().map(Member::name).filter(active::contains).toList(),
         List.copyOf(left),
         reasons,
-        List.copyOf(differences));
+        List.copyOf(differences),
+        clients.removed(),
+        trials.unverified());
   }
 }

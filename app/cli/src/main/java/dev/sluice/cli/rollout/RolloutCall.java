@@ -7,6 +7,7 @@ import dev.sluice.api.rollout.RolloutAnswer;
 import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.OwnCommandLine;
 import dev.sluice.cli.command.Terminal;
@@ -16,6 +17,7 @@ import dev.sluice.linux.Accounts;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -28,6 +30,9 @@ import picocli.CommandLine.ParseResult;
 /** The command line and the output of {@code apply --all} and {@code rollback --all}. */
 public record RolloutCall(ParseResult line, Verb.Context context) {
   private static final String TIME_LIMITS = "-o ConnectTimeout=10 -o ServerAliveInterval=5";
+
+  private static final int UNVERIFIED_SHOWN = 10;
+  private static final Duration MAX_WATCH = Duration.ofHours(24);
 
   /** A command that runs ssh itself, and not a script whose arguments we do not know. */
   private static final Pattern RUNS_SSH = Pattern.compile("(^|[\\s/'\"])ssh['\"]?(\\s|$)");
@@ -67,7 +72,30 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
             .type(boolean.class)
             .description(
                 "with --all: only show each director's changes, the connections that would break,"
-                    + " and all refusals")
+                    + " the clients of removed services, and all refusals")
+            .build());
+  }
+
+  /**
+   * Declares the options that only {@code apply} has, because a rollback is not judged by clients.
+   */
+  public static void declareClientOptions(CommandSpec spec) {
+    spec.addOption(
+        OptionSpec.builder("--allow-loss")
+            .paramLabel("SERVICE")
+            .type(List.class)
+            .auxiliaryTypes(String.class)
+            .description(
+                "with --all: accept that this service, such as web or 192.0.2.10:80, loses its"
+                    + " clients, and keep every other safeguard; may be repeated")
+            .build());
+    spec.addOption(
+        OptionSpec.builder("--watch")
+            .paramLabel("DURATION")
+            .type(String.class)
+            .description(
+                "with --all: keep the first site, or the only one, on trial for this much longer,"
+                    + " such as 2m")
             .build());
   }
 
@@ -77,8 +105,10 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     if (!all && (line.hasMatchedOption("--ssh") || line.hasMatchedOption("--sudo"))) {
       throw CommandException.usage("--ssh and --sudo need --all");
     }
-    if (!all && line.hasMatchedOption("--skip")) {
-      throw CommandException.usage("--skip needs --all");
+    for (String option : List.of("--skip", "--allow-loss", "--watch")) {
+      if (!all && line.hasMatchedOption(option)) {
+        throw CommandException.usage(option + " needs --all");
+      }
     }
     if (!all && line.hasMatchedOption("--dry-run")) {
       throw CommandException.usage(
@@ -87,6 +117,7 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     if (line.matchedOptionValue("--ssh", "ssh").isBlank()) {
       throw CommandException.usage("--ssh needs a command, such as 'ssh -l admin'");
     }
+    var _ = watch(); // A bad value is a usage error, whatever else is wrong.
     return all;
   }
 
@@ -140,10 +171,25 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
   private RolloutOptions options() {
     return new RolloutOptions(
         line.hasMatchedOption("--force"),
-        line.matchedOptionValue("--skip", List.<String>of()).stream()
-            .flatMap(names -> Stream.of(names.split(",", -1)))
-            .toList(),
-        line.hasMatchedOption("--dry-run"));
+        names("--skip"),
+        line.hasMatchedOption("--dry-run"),
+        names("--allow-loss"),
+        watch());
+  }
+
+  private List<String> names(String option) {
+    return line.matchedOptionValue(option, List.<String>of()).stream()
+        .flatMap(names -> Stream.of(names.split(",", -1)))
+        .toList();
+  }
+
+  private Duration watch() {
+    String text = line.matchedOptionValue("--watch", "0s");
+    Duration watch = Duration.ofNanos(DurationParser.nanos("--watch", text));
+    if (watch.compareTo(MAX_WATCH) > 0) {
+      throw CommandException.usage("--watch '" + text + "' is too long: expected 24h or less");
+    }
+    return watch;
   }
 
   private Step.State ownState(String hint) {
@@ -160,13 +206,27 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     PrintStream out = json ? terminal.err() : terminal.out();
     RolloutAnswer outcome =
         new Rollout(
-                goal, members, sites, this::connect, options, out::println, terminal.err()::println)
+                goal,
+                members,
+                sites,
+                this::connect,
+                Ticker.SYSTEM,
+                options,
+                out::println,
+                terminal.err()::println)
             .run();
     String summary = summary(goal, outcome);
     if (json) {
       terminal.out().println(Api.toJson(outcome));
     } else if (outcome.result() == RolloutResult.DONE
         || outcome.result() == RolloutResult.POSSIBLE) {
+      outcome.unverified().stream().limit(UNVERIFIED_SHOWN).forEach(out::println);
+      if (outcome.unverified().size() > UNVERIFIED_SHOWN) {
+        out.println(
+            "and "
+                + (outcome.unverified().size() - UNVERIFIED_SHOWN)
+                + " more are not verified; --json lists all");
+      }
       out.println(summary);
       outcome.reasons().forEach(reason -> out.println("overridden by --force: " + reason));
     } else {

@@ -1,6 +1,7 @@
 package dev.sluice.cli.rollout;
 
 import dev.sluice.api.rollout.Member;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -10,13 +11,25 @@ import java.util.stream.Collectors;
  *
  * @param skipped the names or addresses of directors to leave out, or the names of sites
  * @param dryRun whether to stop after the checks
+ * @param allowedLosses the names or addresses of services that may lose their clients
+ * @param watch how much longer the first site stays on trial
  */
-record RolloutOptions(boolean force, List<String> skipped, boolean dryRun) {
-  static final RolloutOptions NONE = new RolloutOptions(false, List.of(), false);
+record RolloutOptions(
+    boolean force,
+    List<String> skipped,
+    boolean dryRun,
+    List<String> allowedLosses,
+    Duration watch) {
+  static final RolloutOptions NONE =
+      new RolloutOptions(false, List.of(), false, List.of(), Duration.ZERO);
 
   /** The same with the directors of these sites, where a site is named. */
   RolloutOptions with(SiteMap sites) {
-    return new RolloutOptions(force, sites.expand(skipped), dryRun);
+    return withSkipped(sites.expand(skipped));
+  }
+
+  RolloutOptions withSkipped(List<String> others) {
+    return new RolloutOptions(force, others, dryRun, allowedLosses, watch);
   }
 
   boolean skips(Member director) {

@@ -1,5 +1,6 @@
 package dev.sluice.cli.rollout;
 
+import dev.sluice.api.loss.ServiceImpact;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
@@ -16,6 +17,7 @@ import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.status.SiteReport;
+import dev.sluice.api.status.TrafficReport;
 import dev.sluice.cli.command.CommandException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -27,6 +29,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
 /**
@@ -59,6 +63,13 @@ final class FakeMachine implements Machine {
   boolean hasRevisions = true;
   List<KnownRevisions.OfDirector> missed = List.of();
   boolean diskFull;
+  FakeTicker ticker = new FakeTicker();
+
+  /** The counts of clients by the length of their history; a result of null is an older daemon. */
+  IntFunction<TrafficReport> traffic = _ -> new TrafficReport(0, List.of());
+
+  /** What offered files do to the services of the active ones. */
+  Function<Map<String, String>, List<ServiceImpact>> impacts = _ -> List.of();
 
   /** The files that only their owner may read. */
   final Set<String> secret = new HashSet<>();
@@ -70,7 +81,6 @@ final class FakeMachine implements Machine {
   private LastRollout last;
   private Revision revision = Revision.NONE;
   private String warning = "";
-  private Instant now = Instant.EPOCH;
 
   FakeMachine(Member member, Map<String, String> files, Consumer<String> beforeChange) {
     this.member = member;
@@ -170,7 +180,13 @@ final class FakeMachine implements Machine {
         List.of(),
         0,
         links,
-        inspection);
+        inspection,
+        impacts.apply(next));
+  }
+
+  @Override
+  public TrafficReport traffic(int seconds) {
+    return traffic.apply(seconds);
   }
 
   @Override
@@ -306,11 +322,11 @@ final class FakeMachine implements Machine {
 
   @Override
   public Instant now() {
-    return now;
+    return ticker.now();
   }
 
   @Override
   public void pause() {
-    now = now.plusSeconds(2);
+    ticker.pause();
   }
 }

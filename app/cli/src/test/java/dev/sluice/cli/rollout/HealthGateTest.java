@@ -51,6 +51,7 @@ class HealthGateTest {
             List.of(server),
             5,
             null,
+            null,
             null);
     return new HealthGate(change, before, new VipGate(List.of(), before, _ -> List.of()), at(0));
   }

@@ -85,12 +85,13 @@ class ReleasedRolloutTest extends RolloutRig {
 
   private RolloutAnswer applyToReleasedAgents(UnaryOperator<String> edit) {
     var goal = new Goal.Apply("new.conf", stored.after(), Map.of(), null);
-    var options = new RolloutOptions(force, skipped, dryRun);
+    var options = options();
     return new Rollout(
             goal,
             stored.members(),
             new SiteMap(Map.of()),
             m -> releasedAgent(m, edit),
+            ticker,
             options,
             printed::add,
             _ -> {})

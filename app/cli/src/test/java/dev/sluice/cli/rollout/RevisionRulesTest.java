@@ -45,6 +45,7 @@ class RevisionRulesTest extends RolloutRig {
             plan.members(),
             plan.sites(),
             this::connect,
+            ticker,
             plan.options(),
             _ -> {},
             _ -> {})

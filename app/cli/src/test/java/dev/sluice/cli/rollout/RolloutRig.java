@@ -8,6 +8,7 @@ import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +36,12 @@ abstract class RolloutRig {
   boolean force;
   boolean dryRun;
   List<String> skipped = List.of();
+  List<String> allowedLosses = List.of();
+  Duration watch = Duration.ZERO;
   Map<String, String> sites = Map.of();
+
+  /** The clock of the command and of all directors. */
+  FakeTicker ticker = new FakeTicker();
 
   /** The difference that the commands have printed. */
   final List<String> printed = new ArrayList<>();
@@ -72,6 +78,7 @@ abstract class RolloutRig {
               changes.add(what);
             });
     machine.members = MEMBERS;
+    machine.ticker = ticker;
     return machine;
   }
 
@@ -113,13 +120,18 @@ abstract class RolloutRig {
     };
   }
 
+  RolloutOptions options() {
+    return new RolloutOptions(force, skipped, dryRun, allowedLosses, watch);
+  }
+
   RolloutAnswer run(Goal goal, List<Member> members) {
-    var options = new RolloutOptions(force, skipped, dryRun);
+    var options = options();
     return new Rollout(
             goal,
             members,
             SiteMap.of(members, sites),
             this::connect,
+            ticker,
             options,
             printed::add,
             _ -> {})

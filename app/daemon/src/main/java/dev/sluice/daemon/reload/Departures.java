@@ -39,7 +39,7 @@ final class Departures {
   }
 
   /** The pool of each service; those of a group share one. */
-  private static Map<VirtualServer.Key, VirtualServer> services(ServicePlan plan) {
+  static Map<VirtualServer.Key, VirtualServer> services(ServicePlan plan) {
     Map<VirtualServer.Key, VirtualServer> services = new LinkedHashMap<>();
     plan.pools()
         .forEach((key, pool) ->

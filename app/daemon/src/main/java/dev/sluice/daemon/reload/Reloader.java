@@ -91,6 +91,9 @@ public final class Reloader {
     /** What runs is the daemon's own file, and no trial. */
     default void installed() {}
 
+    /** The configuration that runs has just replaced another one. */
+    default void changed(LossWatch.Change change) {}
+
     /** A file with the complaints that depend on the plane. */
     default LoadResult judged(LoadResult file) {
       return file;
@@ -249,25 +252,13 @@ public final class Reloader {
                       + ended.name()
                       + " ended, "
                       + ended.cause(generation == null, why),
-                  true);
+                  true,
+                  false);
             });
     trial = null;
-    if (!(result instanceof ReloadResult.InForce)) {
-      refusal =
-          Diagnosis.of(
-              "after the trial of "
-                  + ended.name()
-                  + " the previous configuration could not be fully restored: "
-                  + result.answer().reason());
-    } else if (ended.name().equals(file) && !ended.candidate().rollsOut()) {
-      refusal =
-          Diagnosis.of(
-              file
-                  + " was on trial until "
-                  + now()
-                  + ", "
-                  + why
-                  + ": the previous configuration is active again");
+    Diagnosis aftermath = ended.aftermath(result, file, now(), why);
+    if (aftermath != null) {
+      refusal = aftermath;
     }
     return result;
   }
@@ -355,8 +346,9 @@ public final class Reloader {
             read.text());
     ConfigurationLog.write(loaded, running.loaded, name);
     Diagnosis refusal = preview.refusalNow(loaded, running, force, rival, onTrial);
+    boolean watch = onTrial == null || !onTrial.rollsOut();
     return refusal == null
-        ? enter(name, loaded, KeyFiles.of(loaded.configuration()), "", onTrial != null)
+        ? enter(name, loaded, KeyFiles.of(loaded.configuration()), "", onTrial != null, watch)
         : new ReloadResult.Refused(name, running.generation, refusal);
   }
 
@@ -365,9 +357,15 @@ public final class Reloader {
    *
    * @param cause goes before the changes in the log; empty: none
    * @param keepOverrides also those of objects that it does not have
+   * @param watch whether to warn if a service loses its clients by this change
    */
   private ReloadResult enter(
-      String name, LoadResult next, KeyFiles files, String cause, boolean keepOverrides) {
+      String name,
+      LoadResult next,
+      KeyFiles files,
+      String cause,
+      boolean keepOverrides,
+      boolean watch) {
     Running running = target.running();
     List<String> changes =
         ConfigurationChanges.between(running.loaded.configuration(), next.configuration());
@@ -377,6 +375,11 @@ public final class Reloader {
       target.apply(name, next, files, cause.isEmpty() ? words : cause + ": " + words);
     } catch (PlaneException | SyscallException e) {
       return failed(name, running.generation, String.valueOf(e.getMessage()));
+    }
+    if (!changes.isEmpty()) {
+      target.changed(
+          new LossWatch.Change(
+              now(), words, running.loaded.configuration(), next.configuration(), watch));
     }
     List<String> unused =
         new ArrayList<>(target.overridden(!keepOverrides && next.losses().isEmpty()));

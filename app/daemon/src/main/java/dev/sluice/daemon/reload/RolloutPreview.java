@@ -137,7 +137,8 @@ public final class RolloutPreview {
             servers.all(),
             servers.checkSeconds(),
             links(before, next),
-            Inspector.of(running.loaded(), loaded, planBefore, planAfter)));
+            Inspector.of(running.loaded(), loaded, planBefore, planAfter),
+            ServiceImpacts.between(planBefore, planAfter)));
   }
 
   /** The addresses of the running services. */

@@ -4,7 +4,9 @@ import dev.sluice.api.config.Candidate;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.linux.Diagnosis;
 import java.time.Instant;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A configuration that runs for a while.
@@ -22,6 +24,25 @@ record Trial(Candidate candidate, Reloader.Running before, Instant until, long g
     return requested && candidate.rollsOut()
         ? "because the change of all directors was called off"
         : usual;
+  }
+
+  /**
+   * Why the daemon's file is not what runs after this trial has ended; null: it is.
+   *
+   * @param result of restoring what ran before
+   * @param why the trial has ended, in a few words
+   */
+  @Nullable Diagnosis aftermath(ReloadResult result, String file, Instant now, String why) {
+    if (!(result instanceof ReloadResult.InForce)) {
+      return Diagnosis.of(
+          "after the trial of %s the previous configuration could not be fully restored: %s"
+              .formatted(name(), result.answer().reason()));
+    }
+    return name().equals(file) && !candidate.rollsOut()
+        ? Diagnosis.of(
+            "%s was on trial until %s, %s: the previous configuration is active again"
+                .formatted(file, now, why))
+        : null;
   }
 
   Problem problem() {

@@ -287,6 +287,10 @@ public enum ProblemCode {
       WARNING,
       "The client certificate of the checks is not valid, or expires soon.",
       "renew it, then reload"),
+  CLIENTS_LOST_AFTER_CHANGE(
+      WARNING,
+      "A service lost most of its clients on this director within a minute of a reload or an apply. The message names the change. It ends when the clients are served again, when the change is undone, or ten minutes after the change.",
+      "'sluice rollback' undoes the change"),
   CONFIG_REFUSED(
       WARNING,
       "The last reload was refused, or was applied only in part.",

@@ -1,5 +1,6 @@
 package dev.sluice.api.rollout;
 
+import dev.sluice.api.loss.ServiceImpact;
 import io.avaje.jsonb.Json;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param checkSeconds the longest time until each of these has a verdict
  * @param links null: its daemon or agent is too old to tell
  * @param inspection null: the agent or the daemon is of a version without it
+ * @param impacts on each service of the running files; null: the agent or the daemon is older
  */
 @Json
 public record ChangePreview(
@@ -36,7 +38,8 @@ public record ChangePreview(
     List<Server> servers,
     int checkSeconds,
     @Nullable Links links,
-    @Nullable Inspection inspection) {
+    @Nullable Inspection inspection,
+    @Nullable List<ServiceImpact> impacts) {
   /**
    * A server that has to pass its checks.
    *

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param active the directors on which the file is installed and active
  * @param left those that were left out
  * @param directors those that have checked the file
+ * @param unverified a sentence for each service or director whose clients the trial could not judge
  */
 @Json
 public record RolloutAnswer(
@@ -17,7 +18,18 @@ public record RolloutAnswer(
     List<String> active,
     List<String> left,
     List<String> reasons,
-    List<Director> directors) {
+    List<Director> directors,
+    List<RemovedService> removed,
+    List<String> unverified) {
+  /**
+   * A service that the change removes.
+   *
+   * @param clientsPerSecond on the directors that remove it; null: their version does not tell
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record RemovedService(
+      String service, @Nullable String name, @Nullable Double clientsPerSecond) {}
+
   /**
    * What the change means for one director.
    *

@@ -1,5 +1,6 @@
 package dev.sluice.api.rollout;
 
+import dev.sluice.api.status.TrafficReport;
 import io.avaje.jsonb.Json;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +58,10 @@ public sealed interface Step {
   @Json
   record Try(int seconds) implements Step {}
 
+  /** Reads the counts of clients, with this much history. Answered by {@link Clients}. */
+  @Json
+  record CountClients(int seconds) implements Step {}
+
   /** Gives the installed files their revision; only for a {@link State} that has one. */
   @Json
   record Revise(Revision rollout) implements Step {}
@@ -112,6 +117,14 @@ public sealed interface Step {
    */
   @Json
   record Inspected(Map<String, String> fingerprints, List<String> outages, List<String> symptoms) {}
+
+  /**
+   * The clients of one director.
+   *
+   * @param traffic null: its daemon is older than its agent, and does not count them
+   */
+  @Json
+  record Clients(@Nullable TrafficReport traffic) {}
 
   /** What became of files that were edited in place, a sentence each. */
   @Json

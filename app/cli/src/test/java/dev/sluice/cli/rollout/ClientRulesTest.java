@@ -1,0 +1,202 @@
+package dev.sluice.cli.rollout;
+
+import static dev.sluice.api.status.FailureReason.DENIED;
+import static dev.sluice.api.status.FailureReason.NO_SERVER;
+import static dev.sluice.cli.rollout.FakeClients.Fate.FORWARDED;
+import static dev.sluice.cli.rollout.FakeClients.Fate.SERVED;
+import static dev.sluice.cli.rollout.FakeClients.Fate.UNSEEN;
+import static dev.sluice.cli.rollout.FakeClients.Fate.failing;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.rollout.RolloutAnswer;
+import dev.sluice.api.rollout.RolloutResult;
+import dev.sluice.cli.rollout.FakeClients.Group;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The options and messages of a trial that is judged by clients. */
+class ClientRulesTest extends ClientRig {
+  private static final String DENY = adding("web", "deny 0.0.0.0/0");
+  private static final String SCHEDULER = edited("lb_algo wlc", "lb_algo rr");
+  private static final String MOVED = edited("protocol UDP", "protocol TCP");
+  private static final List<Group> DENIED_CLIENTS = List.of(steady(WEB, failing(DENIED)));
+
+  @Test
+  void aLossNamesTheSiteTheServiceTheReasonAndTheOption() {
+    start(1, DENIED_CLIENTS);
+    RolloutAnswer outcome = apply(DENY);
+    assertThat(outcome.result()).isEqualTo(RolloutResult.ROLLED_BACK);
+    assertThat(outcome.reasons().getFirst())
+        .matches(
+            "site busy: web \\(192.0.2.10:80/tcp\\) served \\d+ clients a second before the change,"
+                + " and serves none now: \\d+ attempts a second are denied by allow, deny or a block");
+    assertThat(outcome.reasons())
+        .contains(
+            "correct the file; if the loss is intended, add --allow-loss web",
+            "site idle had passed, and is rolled back too",
+            "site last never ran the file");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"web", "192.0.2.10:80", "192.0.2.10:80/tcp"})
+  void allowLossTakesANameOrAnAddress(String word) {
+    start(1, DENIED_CLIENTS);
+    allowedLosses = List.of(word);
+    assertThat(apply(DENY).result()).isEqualTo(RolloutResult.DONE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"wbe", "192.0.2.10", "192.0.2.10:8", ""})
+  void allowLossRefusesAnUnknownService(String word) {
+    start(1, DENIED_CLIENTS);
+    allowedLosses = List.of(word);
+    RolloutAnswer outcome = apply(DENY);
+    assertThat(outcome.result()).isEqualTo(RolloutResult.REFUSED);
+    assertThat(outcome.reasons().getFirst()).contains("--allow-loss " + word + ":", "web (" + WEB);
+    assertThat(changes).isEmpty();
+  }
+
+  @Test
+  void allowLossKeepsTheOtherSafeguards() {
+    start(1, DENIED_CLIENTS);
+    allowedLosses = List.of("web");
+    RolloutAnswer outcome = apply(DENY + "# fails on lb3\n");
+    assertThat(outcome.result()).isEqualTo(RolloutResult.ROLLED_BACK);
+    assertThat(outcome.reasons().getFirst()).contains("web is down");
+  }
+
+  @Test
+  void forceInstallsTheFileAndReportsTheLossOfEachSiteOnce() {
+    start(1, DENIED_CLIENTS);
+    force = true;
+    RolloutAnswer outcome = apply(DENY);
+    assertThat(outcome.result()).isEqualTo(RolloutResult.DONE);
+    assertThat(outcome.reasons())
+        .satisfiesExactly(
+            first -> assertThat(first).startsWith("site busy: web"),
+            second -> assertThat(second).startsWith("site last: web"));
+  }
+
+  @Test
+  void aRollbackMayLoseClients() {
+    start(1, List.of(new Group(WEB, STEADY, failing(DENIED), SERVED)));
+    assertThat(apply(SCHEDULER).result()).isEqualTo(RolloutResult.DONE);
+    RolloutAnswer outcome = run(new Goal.Rollback(), SIX);
+    assertThat(outcome.result()).isEqualTo(RolloutResult.DONE);
+    assertThat(outcome.unverified()).isEmpty();
+    assertAllHave(Map.of("", FILE));
+  }
+
+  @Test
+  void aRollbackMayMoveABusyService() {
+    start(1, List.of(new Group("192.0.2.11:53/tcp", STEADY, UNSEEN, SERVED)));
+    assertThat(apply(MOVED).result()).isEqualTo(RolloutResult.DONE);
+    assertThat(run(new Goal.Rollback(), SIX).result()).isEqualTo(RolloutResult.DONE);
+  }
+
+  @Test
+  void aDryRunPrintsTheClientsOfARemovedServiceInTheWholeCluster() {
+    start(1, List.of(new Group(WEB, (_, _) -> 1000, SERVED, UNSEEN)));
+    dryRun = true;
+    RolloutAnswer outcome = apply(without("192.0.2.10 80"));
+    assertThat(outcome.result()).isEqualTo(RolloutResult.POSSIBLE);
+    assertThat(outcome.removed().getFirst().clientsPerSecond()).isBetween(1900.0, 2100.0);
+    assertThat(printed)
+        .anyMatch(
+            line -> line.matches("web \\(.*\\) would be removed, and has \\d{4} clients a second"));
+  }
+
+  @Test
+  void aBusyServiceThatMovesIsRefusedBeforeAnyTrial() {
+    start(1, List.of(steady(DNS, UNSEEN)));
+    RolloutAnswer outcome = apply(MOVED);
+    assertThat(outcome.result()).isEqualTo(RolloutResult.REFUSED);
+    assertThat(String.join("\n", outcome.reasons()))
+        .contains("its servers reappear in 192.0.2.11:53/tcp", "--allow-loss dns");
+    assertThat(changes).isEmpty();
+
+    allowedLosses = List.of("dns");
+    assertThat(apply(MOVED).result()).isEqualTo(RolloutResult.DONE);
+  }
+
+  @Test
+  void servicesWithoutAVerdictAreListed() {
+    start(
+        1,
+        List.of(
+            steady(WEB, SERVED),
+            steady(API, SERVED),
+            new Group(DNS, STEADY, FORWARDED, FORWARDED)));
+    assertThat(apply(adding("api", "proxy_protocol v2")).unverified())
+        .contains(
+            "site idle: web (192.0.2.10:80/tcp) is not verified: it has too little traffic",
+            "site busy: fwmark 7 is not verified: it has too little traffic")
+        .anyMatch(line -> line.matches("site busy: dns .* cannot see .*"))
+        .anyMatch(line -> line.matches("site busy: api .* proxy_protocol has changed.*"))
+        .noneMatch(line -> line.startsWith("site busy: web ("));
+  }
+
+  @Test
+  void watchHoldsOnlyTheFirstSite() {
+    start(1, List.of());
+    Duration usual = time(() -> apply(SCHEDULER));
+    start(1, List.of());
+    watch = Duration.ofMinutes(1);
+    assertThat(time(() -> apply(SCHEDULER))).isEqualTo(usual.plus(watch));
+  }
+
+  @Test
+  void watchCatchesALossThatBeginsLate() {
+    List<Group> filling =
+        List.of(
+            new Group(WEB, (_, onTrial) -> onTrial < 90 ? 10 : 0, SERVED, SERVED),
+            new Group(WEB, (_, onTrial) -> onTrial < 90 ? 0 : 10, SERVED, failing(NO_SERVER)));
+    String limited = edited("weight 2", "uthreshold 450");
+    skipped = List.of("idle");
+    start(1, filling);
+    assertThat(apply(limited).result()).isEqualTo(RolloutResult.DONE);
+
+    start(1, filling);
+    watch = Duration.ofMinutes(2);
+    assertThat(apply(limited).result()).isEqualTo(RolloutResult.ROLLED_BACK);
+    assertThat(trials()).containsExactly("lb4", "lb3");
+  }
+
+  @Test
+  void aVipThatMovesWithinTheSiteLosesNobody() {
+    start(1, List.of(steady(WEB, SERVED)));
+    atStep = () -> busyDirector = trials().contains("lb3") ? 4 : 3;
+    RolloutAnswer outcome = apply(edited("192.0.2.10/24", "192.0.2.10/24 dev eth1"));
+    assertThat(outcome.result()).isEqualTo(RolloutResult.DONE);
+    assertThat(outcome.unverified()).noneMatch(line -> line.startsWith("site busy: web ("));
+  }
+
+  @Test
+  void aRepeatedMistakeIsStoppedAgain() {
+    start(1, DENIED_CLIENTS);
+    skipped = List.of("idle");
+    for (int attempt = 0; attempt < 5; attempt++) {
+      assertThat(apply(DENY).result())
+          .as("attempt %d", attempt)
+          .isEqualTo(RolloutResult.ROLLED_BACK);
+    }
+  }
+
+  @Test
+  void anOlderDirectorIsListedAndTheOthersAreStillJudged() {
+    start(1, DENIED_CLIENTS);
+    for (int number : List.of(3, 6)) {
+      lb(number).traffic = _ -> null;
+      lb(number).impacts = _ -> null;
+    }
+    RolloutAnswer outcome = apply(DENY);
+    assertThat(outcome.unverified())
+        .contains("site busy: the clients of lb3 are not verified: an older sluice runs there");
+    assertThat(outcome.result()).isEqualTo(RolloutResult.ROLLED_BACK);
+    assertThat(outcome.reasons().getFirst()).startsWith("site last: web");
+  }
+}

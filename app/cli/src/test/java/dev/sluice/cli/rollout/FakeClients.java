@@ -1,0 +1,112 @@
+package dev.sluice.cli.rollout;
+
+import dev.sluice.api.status.ClientCounts;
+import dev.sluice.api.status.FailureReason;
+import dev.sluice.api.status.TrafficReport;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+
+/**
+ * The clients of one director, counted as the daemon counts them: a dropped SYN is repeated after
+ * one and three seconds, and an unanswered attempt shows two seconds late.
+ */
+final class FakeClients {
+  private static final int SECONDS = 1000;
+
+  private final Map<String, ClientCounts[]> counts = new LinkedHashMap<>();
+  private final Random random;
+  private int second;
+
+  /**
+   * What happens to the attempts of some clients.
+   *
+   * @param passing the share that is served, or only forwarded if {@code blind}
+   * @param reason why the others fail; null: they never reach the service
+   */
+  record Fate(double passing, FailureReason reason, boolean blind) {
+    static final Fate SERVED = new Fate(1, null, false);
+    static final Fate FORWARDED = new Fate(1, null, true);
+    static final Fate UNSEEN = new Fate(0, null, false);
+
+    static Fate failing(FailureReason reason) {
+      return new Fate(0, reason, false);
+    }
+
+    static Fate partly(double passing, FailureReason reason) {
+      return new Fate(passing, reason, false);
+    }
+  }
+
+  /** The mean number of clients in a second. */
+  interface Rate {
+    /** {@code onTrial} counts the seconds since their director got the new file; 0: it has not. */
+    double at(long second, int onTrial);
+  }
+
+  /** Clients of one service that share a fate. */
+  record Group(String service, Rate rate, Fate before, Fate after) {}
+
+  FakeClients(long seed) {
+    random = new Random(seed);
+  }
+
+  /** Counts the attempts of one group in the current second. */
+  void arrive(String service, double rate, Fate fate) {
+    long passing = poisson(rate * fate.passing());
+    add(
+        service,
+        0,
+        new ClientCounts(fate.blind() ? 0 : passing, fate.blind() ? passing : 0, 0, 0, 0, 0, 0, 0));
+    if (fate.reason() != null) {
+      long n = poisson(rate * (1 - fate.passing()));
+      switch (fate.reason()) {
+        case DENIED -> repeat(service, new ClientCounts(0, 0, n, 0, 0, 0, 0, 0));
+        case LIMIT -> repeat(service, new ClientCounts(0, 0, 0, n, 0, 0, 0, 0));
+        case NO_SERVER -> repeat(service, new ClientCounts(0, 0, 0, 0, n, 0, 0, 0));
+        case REFUSED -> add(service, 0, new ClientCounts(0, 0, 0, 0, 0, n, 0, 0));
+        case UNANSWERED -> add(service, 2, new ClientCounts(0, 0, 0, 0, 0, 0, n, 0));
+        case OTHER -> repeat(service, new ClientCounts(0, 0, 0, 0, 0, 0, 0, n));
+      }
+    }
+  }
+
+  private void repeat(String service, ClientCounts dropped) {
+    List.of(0, 1, 3).forEach(delay -> add(service, delay, dropped));
+  }
+
+  private void add(String service, int delay, ClientCounts more) {
+    ClientCounts[] all = counts.computeIfAbsent(service, _ -> new ClientCounts[SECONDS]);
+    all[second + delay] = all[second + delay] == null ? more : more.plus(all[second + delay]);
+  }
+
+  private long poisson(double mean) {
+    if (mean > 50) {
+      return Math.round(mean + Math.sqrt(mean) * random.nextGaussian());
+    }
+    long count = 0;
+    for (double sum = random.nextExponential(); sum < mean; sum += random.nextExponential()) {
+      count++;
+    }
+    return count;
+  }
+
+  void endSecond() {
+    second++;
+  }
+
+  TrafficReport report(int seconds) {
+    List<TrafficReport.Service> services = new ArrayList<>();
+    counts.forEach((service, all) -> {
+      List<ClientCounts> history = new ArrayList<>();
+      for (int i = Math.max(0, second - seconds); i < second; i++) {
+        history.add(all[i] == null ? ClientCounts.NONE : all[i]);
+      }
+      services.add(
+          new TrafficReport.Service(service, null, false, null, ClientCounts.NONE, history));
+    });
+    return new TrafficReport(second, services);
+  }
+}

@@ -1,0 +1,170 @@
+package dev.sluice.daemon.reload;
+
+import dev.sluice.api.loss.ClientBaseline;
+import dev.sluice.api.loss.LossJudge;
+import dev.sluice.api.loss.ServiceImpact;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.api.status.ClientCounts;
+import dev.sluice.api.status.TrafficReport;
+import dev.sluice.config.diff.ConfigurationChanges;
+import dev.sluice.config.model.Configuration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Warns when a service loses its clients after a reload or an {@code apply} on this director. Only
+ * the core thread may call it. Its clock is the number of samples of the traffic meter.
+ */
+public final class LossWatch {
+  /** A loss that begins later than this is more likely to have another cause. */
+  private static final int WATCH_SECONDS = 60;
+
+  private static final int WARNING_SECONDS = 600;
+
+  private final Meter meter;
+
+  /** The services that had clients before the latest change, while that change is recent. */
+  private final Map<String, Watched> watched = new LinkedHashMap<>();
+
+  private final Map<String, Warning> warnings = new LinkedHashMap<>();
+  private int changes;
+
+  /** The clients of this director. */
+  public interface Meter {
+    /** The number of one-second samples so far. */
+    long seconds();
+
+    /** The counts of each of the last seconds, oldest first. */
+    List<ClientCounts> history(String service, int seconds);
+
+    /** The services that have had attempts in the last minute. */
+    List<String> activeServices();
+
+    /** Whether another director is meant to get the clients of the service now. */
+    boolean isLeftToPeers(String service);
+  }
+
+  /**
+   * A configuration that has just become active.
+   *
+   * @param words what has changed, as the log says it
+   * @param watch false for a trial of {@code apply --all}, which the command watches, and for the
+   *     end of a trial
+   */
+  public record Change(
+      Instant at, String words, Configuration before, Configuration after, boolean watch) {}
+
+  private record Watched(
+      ServiceImpact impact, ClientBaseline baseline, Change change, int number, long second) {}
+
+  private record Warning(Watched service, String evidence) {}
+
+  public LossWatch(Meter meter) {
+    this.meter = meter;
+  }
+
+  /**
+   * Begins to watch the services that had clients. Later losses are blamed on this change.
+   *
+   * @param impacts on the services of the configuration before it
+   */
+  public void onChange(Change change, List<ServiceImpact> impacts) {
+    changes++;
+    watched.clear();
+    Map<Integer, Boolean> undone = new HashMap<>();
+    warnings
+        .values()
+        .removeIf(w ->
+            undone.computeIfAbsent(
+                w.service().number(), _ -> undoes(change, w.service().change())));
+    Map<String, ServiceImpact> byService = new HashMap<>();
+    for (ServiceImpact impact : impacts) {
+      byService.put(impact.service(), impact);
+      if (impact.kind() == ServiceImpact.Kind.REMOVED) {
+        warnings.remove(impact.service());
+      }
+    }
+    if (change.watch()) {
+      // Services of Kubernetes and of ipvsadm are in no file, but the change can hurt them, too.
+      meter
+          .activeServices()
+          .forEach(id -> watch(byService.getOrDefault(id, ServiceImpact.kept(id, null)), change));
+    }
+  }
+
+  private void watch(ServiceImpact impact, Change change) {
+    List<ClientCounts> history = meter.history(impact.service(), TrafficReport.MAX_HISTORY_SECONDS);
+    // The newest second may already show the effect of the change.
+    var baseline = new ClientBaseline(history.subList(0, Math.max(0, history.size() - 1)));
+    if (baseline.hadClients()) {
+      watched.put(
+          impact.service(), new Watched(impact, baseline, change, changes, meter.seconds()));
+    }
+  }
+
+  private static boolean undoes(Change later, Change earlier) {
+    return ConfigurationChanges.between(earlier.before(), later.after()).isEmpty();
+  }
+
+  /** Judges the services again; once a second. */
+  public void tick() {
+    watched.values().removeIf(service -> age(service) > WATCH_SECONDS);
+    warnings.values().removeIf(w -> age(w.service()) > WARNING_SECONDS || hasRecovered(w));
+    watched.forEach((id, service) -> {
+      LossJudge.Finding finding =
+          judge(
+              service,
+              meter.isLeftToPeers(id) ? service.impact().ignoringRoute() : service.impact());
+      if (finding.result() == LossJudge.Result.LOST) {
+        warnings.putIfAbsent(id, new Warning(service, finding.evidence()));
+      }
+    });
+  }
+
+  private boolean hasRecovered(Warning warning) {
+    ServiceImpact impact = warning.service().impact();
+    // A later change may have brought a moved service back, and then its counts decide.
+    ServiceImpact now =
+        impact.kind() == ServiceImpact.Kind.MOVED && warning.service().number() != changes
+            ? ServiceImpact.kept(impact.service(), impact.name())
+            : impact;
+    return switch (judge(warning.service(), now).result()) {
+      case SERVED, PARTLY_SERVED, FORWARDED -> true;
+      case TOO_FEW, SUSPECT, LOST -> false;
+    };
+  }
+
+  private LossJudge.Finding judge(Watched service, ServiceImpact impact) {
+    // The first sample after the change also holds clients from before it.
+    int seconds = Math.clamp(age(service) - 1, 0, TrafficReport.MAX_HISTORY_SECONDS);
+    return LossJudge.judge(impact, service.baseline(), meter.history(impact.service(), seconds));
+  }
+
+  private long age(Watched service) {
+    return meter.seconds() - service.second();
+  }
+
+  /** A warning for each service that has lost its clients. */
+  public List<Problem> problems() {
+    return warnings.values().stream().map(this::problem).toList();
+  }
+
+  private Problem problem(Warning warning) {
+    Watched service = warning.service();
+    ServiceImpact impact = service.impact();
+    return ProblemCode.CLIENTS_LOST_AFTER_CHANGE.of(
+        new Subject(Subject.Kind.SERVICE, impact.service(), impact.name()),
+        "%s; the change at %s was: %s"
+            .formatted(warning.evidence(), service.change().at(), service.change().words()),
+        service.number() == changes
+            ? "'sluice rollback' undoes the change; if the loss is intended, this warning ends"
+                + " ten minutes after the change"
+            : "undo that change in the file and run 'sluice reload'; 'sluice rollback' would only"
+                + " undo a later change");
+  }
+}

@@ -1,0 +1,181 @@
+package dev.sluice.api.loss;
+
+import dev.sluice.api.status.ClientCounts;
+import dev.sluice.api.status.FailureReason;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Compares the clients of a service before and after a change.
+ *
+ * <p>A service has lost its clients when both of these are true:
+ *
+ * <ul>
+ *   <li>It serves fewer than half as many as before. A SYN flood or a scan adds failures, but does
+ *       not lower this number.
+ *   <li>The change explains that: most attempts now fail in a way that they did not before, or the
+ *       change has altered how clients reach the service. Clients that stop on their own leave no
+ *       failures behind.
+ * </ul>
+ *
+ * <p>The most recent period that holds enough evidence decides, so that a busy service is judged
+ * within seconds, and a quiet or bursty one by its last clients.
+ */
+public final class LossJudge {
+  /** An undecided service can be decided within this time if its clients keep coming. */
+  public static final int MAX_DECISION_SECONDS = 20;
+
+  /** Fewer clients than this prove nothing. */
+  static final int MIN_CLIENTS = 5;
+
+  /** Unanswered attempts are counted up to two seconds late. */
+  private static final int MIN_SECONDS = 3;
+
+  private static final int MIN_FAILURES = 3;
+
+  /** Clients arrive at random, so a shortfall must exceed this many standard deviations. */
+  private static final int DEVIATIONS = 3;
+
+  /** The same when the shortfall is the only evidence, as during a flood. */
+  private static final int DEVIATIONS_IF_UNSEEN = 4;
+
+  /** Failures below this share of the usual clients do not explain why those are missing. */
+  private static final double MIN_FAILING_SHARE = 0.1;
+
+  /** The usual clients cannot cause this many failures each, so they come from a flood. */
+  private static final int FLOOD_FACTOR = 20;
+
+  private LossJudge() {}
+
+  /** What has become of the clients. */
+  public enum Result {
+    /** Clients are served, and no more fail than before. */
+    SERVED,
+    /** Clients are served, but more fail than before. */
+    PARTLY_SERVED,
+    /** Clients reach the servers, and the director cannot see whether they are served there. */
+    FORWARDED,
+    /** The service has had too few clients since the change. */
+    TOO_FEW,
+    /** It looks like a loss, but the numbers could still be chance. */
+    SUSPECT,
+    /** The service has lost most of its clients because of the change. */
+    LOST
+  }
+
+  /**
+   * The judgement of one service.
+   *
+   * @param evidence a sentence for {@link Result#LOST} and {@link Result#SUSPECT}; otherwise empty
+   */
+  public record Finding(Result result, String evidence) {}
+
+  /** Whether it is worth waiting for the clients of a service that is still undecided. */
+  public static boolean isDecidable(ClientBaseline before) {
+    return before.shortfall(0, MAX_DECISION_SECONDS) >= DEVIATIONS;
+  }
+
+  /**
+   * Judges one service. One that was simply removed is never lost.
+   *
+   * @param since the counts of each whole second since the change, oldest first
+   */
+  public static Finding judge(
+      ServiceImpact impact, ClientBaseline before, List<ClientCounts> since) {
+    if (impact.kind() == ServiceImpact.Kind.REMOVED) {
+      return new Finding(Result.TOO_FEW, "");
+    }
+    if (impact.kind() == ServiceImpact.Kind.MOVED) {
+      return before.hadClients()
+          ? new Finding(
+              Result.LOST,
+              "%s had %s and was removed, and %s"
+                  .formatted(impact.label(), before.describe(), impact.detail()))
+          : new Finding(Result.TOO_FEW, "");
+    }
+    Finding undecided = new Finding(Result.TOO_FEW, "");
+    ClientCounts sum = ClientCounts.NONE;
+    for (int seconds = 1; seconds <= since.size(); seconds++) {
+      sum = sum.plus(since.get(since.size() - seconds));
+      if (seconds < MIN_SECONDS) {
+        continue;
+      }
+      var period = new Period(impact, before, sum, seconds);
+      Result result = period.result();
+      if (result == Result.SUSPECT) {
+        undecided = new Finding(result, period.evidence());
+      } else if (result == Result.LOST) {
+        return new Finding(result, period.evidence());
+      } else if (result != Result.TOO_FEW) {
+        // Clients that were served earlier do not clear a suspicion about the latest ones.
+        return undecided.result() == Result.SUSPECT ? undecided : new Finding(result, "");
+      }
+    }
+    return undecided;
+  }
+
+  /** The last seconds of a service, and the sum of their counts. */
+  private record Period(
+      ServiceImpact impact, ClientBaseline before, ClientCounts counts, int seconds) {
+
+    Result result() {
+      long passed = ClientBaseline.passed(counts);
+      double expected = before.perSecond() * seconds;
+      boolean halved = before.hadClients() && passed < expected / 2;
+      if (halved && (mostFail() || impact.kind() == ServiceImpact.Kind.REROUTED)) {
+        // Unless the missing clients are seen to fail, they may only be pausing between bursts.
+        boolean seenToFail = mostFail() && newFailures() <= FLOOD_FACTOR * expected;
+        int pause = seenToFail ? 0 : 2 * before.longestPauseSeconds();
+        int deviations = seenToFail ? DEVIATIONS : DEVIATIONS_IF_UNSEEN;
+        if (seconds > pause && before.shortfall(passed, seconds) >= deviations) {
+          return Result.LOST;
+        }
+        return isDecidable(before) && pause < MAX_DECISION_SECONDS
+            ? Result.SUSPECT
+            : Result.TOO_FEW;
+      }
+      if (passed < MIN_CLIENTS) {
+        return Result.TOO_FEW;
+      }
+      if (counts.unverified() > counts.served()) {
+        return Result.FORWARDED;
+      }
+      return newFailures() >= 1 ? Result.PARTLY_SERVED : Result.SERVED;
+    }
+
+    private boolean mostFail() {
+      double failures = newFailures();
+      return failures > ClientBaseline.passed(counts)
+          && failures >= Math.max(MIN_FAILURES, MIN_FAILING_SHARE * before.perSecond() * seconds);
+    }
+
+    /** Each reason is compared separately, so that a flood does not hide denied clients. */
+    private double newFailures() {
+      return Stream.of(FailureReason.values()).mapToDouble(this::newFailures).sum();
+    }
+
+    private double newFailures(FailureReason reason) {
+      return before.newFailures(reason, counts, seconds);
+    }
+
+    String evidence() {
+      long passed = ClientBaseline.passed(counts);
+      String loss =
+          "%s served %s before the change, and serves %s now: "
+              .formatted(impact.label(), before.describe(), passed == 0 ? "none" : rate(passed));
+      if (!mostFail()) {
+        return loss + "clients no longer arrive, and " + impact.detail();
+      }
+      FailureReason main =
+          Stream.of(FailureReason.values())
+              .max(Comparator.comparingDouble(this::newFailures))
+              .orElseThrow();
+      return loss + rate(counts.failed(main)) + " attempts a second are " + main.description();
+    }
+
+    private String rate(long count) {
+      return ClientBaseline.format(count / (double) seconds);
+    }
+  }
+}
