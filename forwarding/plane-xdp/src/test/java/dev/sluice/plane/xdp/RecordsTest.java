@@ -349,6 +349,52 @@ class RecordsTest {
     });
   }
 
+  /** Its entry does not say which port of its server it goes to. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 21})
+  void aScanSendsTheLocalPortOfAConnectionToAServiceOfManyPorts(int port) {
+    run(r -> {
+      Real web = server(11, ForwardingMethod.FULLNAT, ClientAddress.HIDDEN);
+      r.apply(
+          new ServiceTable(
+              List.of(
+                  new ServiceTable.Service(
+                      Rig.key(Protocol.TCP, family.vip, port),
+                      Scheduling.of("rr"),
+                      new Persistence(60, family == Family.IPV4 ? 32 : 128),
+                      Features.NONE,
+                      List.of(web.at(new RealKey(web.key().address(), port)))))));
+      ConnectionStore store = r.master.plane.connectionStore();
+      long before = store.look();
+      for (int client = 1; client <= 150; client++) {
+        var syn =
+            new Segment(
+                family.clients + client,
+                4000,
+                family.vip,
+                30_000 + client % 100,
+                100,
+                0,
+                SYN,
+                RecordRig.NONE,
+                RecordRig.NONE);
+        Segment sent = Segment.of(r.forward(r.master, syn));
+        byte[] _ = r.forward(r.master, sent.answer(500, sent.sequence() + 1, SYN | ACK));
+        Segment data = syn.next(101, 501, ACK, DATA);
+        byte[] expected = r.forward(r.master, data);
+        long look = store.look();
+        var _ = r.backup.plane.connectionStore().enter(store.changed(before, 0).connections());
+        before = look;
+        assertThat(r.forward(r.backup, data)).isEqualTo(expected);
+        assertThat(r.records()).hasSize(1);
+      }
+      assertThat(store.changed(0, 0).connections())
+          .as("in a full copy")
+          .filteredOn(copy -> copy.detail() instanceof SharedConnection.LocalPort)
+          .hasSize(150);
+    });
+  }
+
   @Test
   void aSilentConnectionOfALostMasterOutlivesItsHandshake() {
     run(r -> {

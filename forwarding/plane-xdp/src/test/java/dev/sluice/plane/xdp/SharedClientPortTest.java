@@ -257,6 +257,25 @@ class SharedClientPortTest {
   }
 
   @Test
+  void aProbeReachesItsServerFromTheClientsAddress() {
+    ForwardNet network = Objects.requireNonNull(net);
+    var probe =
+        new TcpProbe(
+            new InetSocketAddress(Rig.ip(family.clients + 1), CLIENT_PORT),
+            new InetSocketAddress(Rig.ip(family.server), 8080));
+    boolean _ =
+        network.inDirector(() -> {
+          TcpProbe.sendTransparently(List.of(probe));
+          return true;
+        });
+    var heard = new ForwardNet.Heard();
+    network.await(heard, 0, 1);
+    assertThat(Segment.of(heard.server.getFirst()))
+        .extracting(Segment::from, Segment::port, Segment::toPort, Segment::flags)
+        .containsExactly(family.clients + 1, CLIENT_PORT, 8080, Frame.ACK);
+  }
+
+  @Test
   void datagramsToTwoPortsKeepOneLocalPort() {
     run((ports, r) -> {
       r.persistent();

@@ -20,7 +20,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -133,7 +132,6 @@ public final class CollisionProbes {
     }
     long key =
         SharedMemory.getLong(maps.connections, entry.way() * Layout.Conn.SIZE + Layout.Conn.KEY);
-    int[] all = IntStream.rangeClosed(1, 0xffff).toArray();
-    return ports.find(key, given, server.address(), Protocol.TCP, all);
+    return ports.search(key, given, server.address(), Protocol.TCP);
   }
 }

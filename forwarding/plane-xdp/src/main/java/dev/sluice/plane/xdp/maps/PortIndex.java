@@ -8,10 +8,11 @@ import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the local ports of another plane's connections. Where a port lies follows from hashes that
- * only that plane knows, so all are read once.
+ * Finds the local ports of connections by reading all ports once. That is needed where a port's
+ * place cannot be computed: it follows from the server's port, and in another plane from hashes
+ * that only that plane knows.
  */
-final class PortIndex {
+public final class PortIndex {
   private final PortTable table;
 
   /** Places, and one more; 0: free. */
@@ -19,7 +20,7 @@ final class PortIndex {
 
   private final int slots;
 
-  PortIndex(PortTable table, Arena arena) {
+  public PortIndex(PortTable table, Arena arena) {
     this.table = table;
     int used = 0;
     for (long place = 0; place < table.size(); place++) {
@@ -53,7 +54,7 @@ final class PortIndex {
    * @param way the entry's place in its table
    * @param family the server's
    */
-  @Nullable LocalPort of(long key, boolean halfOpen, long way, int family) {
+  public @Nullable LocalPort of(long key, boolean halfOpen, long way, int family) {
     PortTable.Given given = table.given(halfOpen, way);
     if (given == null || given.port() == 0) {
       return null;

@@ -15,6 +15,7 @@ import dev.sluice.plane.xdp.layout.TableDescription;
 import java.lang.foreign.MemorySegment;
 import java.net.Inet6Address;
 import java.net.InetAddress;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -172,6 +173,16 @@ public final class PortTable {
       }
     }
     return null;
+  }
+
+  /** The same for a connection that may go to any port of its server: all are tried. */
+  public @Nullable LocalPort search(long connection, Given port, InetAddress server, Protocol of) {
+    return find(connection, port, server, of, AllPorts.PORTS);
+  }
+
+  /** Made when it is first needed. */
+  private static final class AllPorts {
+    static final int[] PORTS = IntStream.rangeClosed(1, 0xffff).toArray();
   }
 
   /** {@code short_address} of stages/free_port.h. */

@@ -267,6 +267,7 @@ public final class SharedConnections implements ConnectionStore {
     }
     if (from == 0) {
       destinations.forget();
+      ports.beginRound();
     }
     var page = new PageBuilder((int) after);
     long place = from == 0 ? begin((int) after) : from;
