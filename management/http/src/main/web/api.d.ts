@@ -85,6 +85,26 @@ export type ClientBlock = {
   by: string;
 };
 
+export type ClientCounts = {
+  served: number;
+  unverified: number;
+  denied: number;
+  limit: number;
+  no_server: number;
+  refused: number;
+  unanswered: number;
+  other: number;
+};
+
+export type ClientRates = {
+  served_per_second: number;
+  failed_per_second: number;
+  unverified_per_second: number;
+  recent: ClientCounts;
+  last_minute: ClientCounts;
+  blind_spot: string | null;
+};
+
 export type ConnectionTable = {
   entries: number;
   places: number;
@@ -269,6 +289,7 @@ export type Overview = {
   site: SiteReport | null;
   shares_changes: boolean;
   problem_groups: Array<ProblemGroup>;
+  rates_lack: Array<string>;
 };
 
 export type OverviewDirector = {
@@ -314,6 +335,7 @@ export type OverviewService = {
   since: string | null;
   dropped: number;
   service_name: string | null;
+  clients: ClientRates | null;
 };
 
 export type Peer = {
@@ -457,6 +479,7 @@ export type Service = {
   not_forwarded: string | null;
   name: string | null;
   health_hold: string | null;
+  clients: ClientRates | null;
 };
 
 export type ServiceChange = {
@@ -590,6 +613,7 @@ export type StatusReport = {
   problems: Array<Problem>;
   revision: number;
   block_count: number;
+  rates_lack: Array<string>;
 };
 
 export type Subject = {
@@ -798,6 +822,7 @@ export type WhyService = {
   not_forwarded: string | null;
   earlier: Array<Event> | null;
   kubernetes: Array<string> | null;
+  rates_lack: Array<string> | null;
 };
 
 export type WhyServicePlace = {

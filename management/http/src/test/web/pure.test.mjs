@@ -1,6 +1,7 @@
 // The page's logic, without a browser: node --test management/http/src/test/web/pure.test.mjs
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { outcomes, reasons, served } from "../../main/web/pure/clients.js";
 import { census } from "../../main/web/pure/census.js";
 import { curve, marks } from "../../main/web/pure/curve.js";
 import { changed, whole } from "../../main/web/pure/news.js";
@@ -487,10 +488,26 @@ test("every headline figure has a label and a unit, and counts what is wrong", (
       ["Services: 1 of 2 up", "1 down", "bad"],
       ["Servers: 1 of 4 in rotation", "2 unavailable, 1 taken out", "warn"],
       ["Connections: 7 open", "on lb1", null],
-      ["New connections: – per second", "on lb1", null],
+      ["Clients served: 0 per second", "0/s failed, on all directors", null],
       ["Traffic from clients: – bit/s", "", null],
     ],
   );
+});
+
+test("client rates are those of the whole cluster, also on a backup, and say what is unknown", () => {
+  const recent = { denied: 1, limit: 0, no_server: 0, refused: 44, unanswered: 0, other: 0 };
+  const clients = { served_per_second: 1, failed_per_second: 9, unverified_per_second: 0, recent };
+  const services = [service("a:80", { serving: "standby", clients })];
+  const overview = { name: "lb2", directors: [director("lb2", [])], services, rates_lack: ["lb3 is not connected"] };
+  assert.deepEqual(
+    totals(overview, new Map()).find((one) => one.label === "Clients served"),
+    { label: "Clients served", value: "1", unit: "per second", note: "9/s failed, without 1 director", tone: "warn" },
+  );
+  assert.equal(outcomes(clients), "1/s served, 9/s failed");
+  assert.equal(reasons(clients), "refused by the server; denied by allow, deny or a block");
+  const direct = { served_per_second: 0, failed_per_second: 0, unverified_per_second: 20 };
+  assert.equal(outcomes(direct), "20/s forwarded (outcome not visible), 0/s failed");
+  assert.equal(served([clients, direct, null]), "21?");
 });
 
 test("draining, drained and maintenance are told apart, whatever the checks say", () => {

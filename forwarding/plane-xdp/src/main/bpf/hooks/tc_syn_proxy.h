@@ -203,6 +203,7 @@ static __always_inline int tc_answer(struct __sk_buff *skb, __u32 family)
 	if (proxy_state(proxied) == PROXY_WAITING) {
 		note_stamps(at, proxied, s);
 		connect_sides(at, proxied, s);
+		count_completed(service_of(at->real));
 		note_accepted(at);
 	}
 	confirm_first(at, s->acknowledges - at->sequence + at->header);

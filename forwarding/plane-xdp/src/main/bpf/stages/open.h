@@ -290,7 +290,8 @@ __noinline int open_conn(struct opening *o)
 		real = -VERDICT_CONTENDED;
 		goto out;
 	}
-	if (is_young(state))
+	/* Behind the SYN proxy the server has yet to accept the connection: tc_answer() counts that. */
+	if (is_young(state) && !(service->flags & SERVICE_PROXIED && is_proven(&o->flow)))
 		count_completed(o->flow.service);
 counted:
 	o->opened = 1;

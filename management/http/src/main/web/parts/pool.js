@@ -2,6 +2,7 @@
 import { useAnswer } from "../answers.js";
 import { overview } from "../daemon.js";
 import { html } from "../html.js";
+import { outcomes, reasons } from "../pure/clients.js";
 import { link } from "../pure/place.js";
 import { firstServers, ofReal, serverNote } from "../pure/servers.js";
 import { elsewhere, ofService } from "../pure/states.js";
@@ -33,13 +34,15 @@ export function PoolCard({ pool }) {
       </div>
     </li>`;
   }
-  const traffic = elsewhere(service.serving) || (pool.rate ? `${short(pool.rate.packets)} packets/s` : "");
+  const traffic = service.clients
+    ? outcomes(service.clients)
+    : elsewhere(service.serving) || (pool.rate ? `${short(pool.rate.packets)} packets/s` : "");
   return html`<li class=${`card pool is-${pool.tone}`} data-node=${`pool ${pool.id}`} data-copy=${`sluice why service ${quoted(service.name)}`}>
     <div class="head">
       <a class="address" href=${link("service", service.name)}><strong>${service.service_name ?? service.name}</strong></a>
       ${service.service_name && html`<span class="quiet address">${service.name}</span>`}
       <${State} ...${ofService(service)} />
-      <span class="quiet small">${traffic}</span>
+      <span class="quiet small" title=${reasons(service.clients)}>${traffic}</span>
       ${bar}
     </div>
     ${service.servers > 0 && service.servers <= MOST_SERVERS && html`<${Tiles} service=${service} />`}

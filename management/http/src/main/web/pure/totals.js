@@ -1,8 +1,9 @@
 // The headline figures of the Cluster view.
+import { served, total } from "./clients.js";
 import { isDown } from "./peers.js";
 import { sum } from "./rates.js";
 import { elsewhere, ofService } from "./states.js";
-import { bits, short, whole } from "./words.js";
+import { bits, count, short, whole } from "./words.js";
 
 /** @typedef {import("./states.js").Tone} Tone */
 /** @typedef {{label: string, value: string, unit: string, note: string, tone: Tone | null}} Total */
@@ -22,7 +23,7 @@ const listed = (counts) =>
  * @param {Map<string, import("./rates.js").Rate>} rates by service
  * @returns {Total[]}
  */
-export function totals({ name, directors, services }, rates) {
+export function totals({ name, directors, services, rates_lack }, rates) {
   /** @param {(service: import("../api").OverviewService) => number | boolean} figure */
   const add = (figure) => services.reduce((all, service) => all + Number(figure(service)), 0);
   const directorsDown = directors.filter(isDown).length;
@@ -35,6 +36,9 @@ export function totals({ name, directors, services }, rates) {
   const serversDown = Math.max(0, servers - inRotation - drained);
   const rate = sum(services.map((one) => rates.get(one.name)));
   const where = services.length > 0 && services.every((one) => elsewhere(one.serving)) ? `${name} is on standby` : `on ${name}`;
+  const clients = services.map((one) => one.clients);
+  const failed = total(clients, "failed_per_second");
+  const scope = rates_lack?.length ? `without ${count(rates_lack.length, "director")}` : "on all directors";
   return [
     {
       label: "Directors",
@@ -68,7 +72,13 @@ export function totals({ name, directors, services }, rates) {
       tone: services.some((one) => one.state !== "up") && serversDown ? "warn" : null,
     },
     { label: "Connections", value: short(add((one) => one.active)), unit: "open", note: where, tone: null },
-    { label: "New connections", value: short(rate?.connections), unit: "per second", note: where, tone: null },
-    { label: "Traffic from clients", value: bits(rate?.bytes), unit: "bit/s", note: rate ? `${short(rate.packets)} packets/s` : "", tone: null },
+    {
+      label: "Clients served",
+      value: served(clients),
+      unit: "per second",
+      note: `${short(failed)}/s failed, ${scope}`,
+      tone: failed > total(clients, "served_per_second") + total(clients, "unverified_per_second") ? "warn" : null,
+    },
+    { label: "Traffic from clients", value: bits(rate?.bytes), unit: "bit/s", note: rate ? `${short(rate.packets)} packets/s on ${name}` : "", tone: null },
   ];
 }

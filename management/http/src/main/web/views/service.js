@@ -12,6 +12,7 @@ import { Signs } from "../parts/signs.js";
 import { Day, Moment, Strip } from "../parts/strip.js";
 import { Earlier } from "../parts/timeline.js";
 import { Which } from "../parts/which.js";
+import { incomplete, outcomes, reasons } from "../pure/clients.js";
 import { periodOf, titleOf } from "../pure/period.js";
 import { link } from "../pure/place.js";
 import { checksHealth, drainNote, firstServers, ofReal } from "../pure/servers.js";
@@ -56,6 +57,8 @@ export function Service() {
       <span class="quiet">${facts.filter(Boolean).join(" · ")}</span>
     </div>
     ${unforwarded && html`<p class="bad">${unforwarded}</p>`}
+    ${service.clients && html`<${Clients} rates=${service.clients} />`}
+    ${why.rates_lack && html`<p class="quiet">${incomplete(why.rates_lack)}</p>`}
     <${Signs} signs=${signs} />
     <${ServerTable} name=${name} alone />
     ${mayRead.value && service.port > 0 && html`<${Which} service=${name} />`}
@@ -74,6 +77,13 @@ export function Service() {
     <${Earlier} events=${why.earlier} />
     <p class="quiet"><${Command} text=${`sluice why service ${quoted(name)}`} /></p>
   </article>`;
+}
+
+/** @param {{rates: import("../api").ClientRates}} props */
+function Clients({ rates }) {
+  const why = reasons(rates);
+  return html`<p>Clients on all directors: ${outcomes(rates)}${why && ` (${why})`}.</p>
+    ${rates.blind_spot && html`<p class="quiet">${rates.blind_spot}.</p>`}`;
 }
 
 /**

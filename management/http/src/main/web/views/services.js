@@ -5,6 +5,7 @@ import { html } from "../html.js";
 import { Field } from "../parts/field.js";
 import { Servers, State } from "../parts/marks.js";
 import { ServerTable } from "../parts/servers.js";
+import { incomplete, reasons, served } from "../pure/clients.js";
 import { filtered, sorted } from "../pure/order.js";
 import { elsewhere, ofService, rank } from "../pure/states.js";
 import { windowOf } from "../pure/window.js";
@@ -39,6 +40,7 @@ export function Services() {
         ${filter ? `${whole(list.length)} of ${count(all.length, "service")}` : ""}
       </span>
     </div>
+    ${now.rates_lack.length > 0 && html`<p class="quiet">${incomplete(now.rates_lack)}</p>`}
     ${
       all.length === 0
         ? html`<p class="empty">
@@ -136,8 +138,9 @@ function List({ list, open, toggle }) {
         <span role="columnheader" class="wide">Scheduler</span>
         <span role="columnheader">Servers</span>
         <span role="columnheader" class="number" title="Open connections on this director">Connections</span>
-        <span role="columnheader" class="number wide" title="New connections per second">New conn./s</span>
-        <span role="columnheader" class="number" title="Packets per second from clients">Packets/s</span>
+        <span role="columnheader" class="number" title="New connections per second that were served, on all directors">Served/s</span>
+        <span role="columnheader" class="number" title="Connection attempts per second that failed, on all directors">Failed/s</span>
+        <span role="columnheader" class="number wide" title="Packets per second from clients">Packets/s</span>
         <span role="columnheader" class="number wide" title="Bits per second from clients">Bit/s</span>
         <span role="columnheader" class="number wide" title="Packets per second that reached no server">Drops/s</span>
         <span role="columnheader" class="number" title="When a server last changed its state">Last change</span>
@@ -185,7 +188,8 @@ function walk(event) {
 function Row({ service, index, isOpen, toggle, measured }) {
   const state = ofService(service);
   const other = elsewhere(service.serving);
-  // Another director counts what it serves.
+  const { clients } = service;
+  // Packets are counted by the director that serves them.
   const rate = other ? undefined : serviceRates.value.get(service.name);
   return html`<div
       role="row"
@@ -211,8 +215,9 @@ function Row({ service, index, isOpen, toggle, measured }) {
         ><${Servers} up=${service.servers_up} servers=${service.servers} draining=${service.draining} unchecked=${service.unchecked}
       /></span>
       <span role="cell" class="number" title=${whole(service.active)}>${short(service.active)}</span>
-      <span role="cell" class="number wide">${short(rate?.connections)}</span>
-      <span role="cell" class="number">${short(rate?.packets)}</span>
+      <span role="cell" class="number" title=${clients?.blind_spot ?? ""}>${served([clients])}</span>
+      <span role="cell" class=${`number ${clients?.failed_per_second ? "dropping" : "quiet"}`} title=${reasons(clients)}>${short(clients?.failed_per_second ?? 0)}</span>
+      <span role="cell" class="number wide">${short(rate?.packets)}</span>
       <span role="cell" class="number wide">${bits(rate?.bytes)}</span>
       <span role="cell" class=${`number wide ${rate?.drops ? "dropping" : "quiet"}`} title=${`${whole(service.dropped)} packets in total`}>${short(rate?.drops)}</span>
       <span role="cell" class="number quiet" title=${service.since ?? ""}>${service.since && `${ago(service.since, daemonNow.value)} ago`}</span>
@@ -231,6 +236,6 @@ function Opened({ name, measured }) {
     return () => watch.disconnect();
   }, [name]);
   return html`<div role="row" class="opened" ref=${room}>
-    <div role="cell" aria-colspan="10"><${ServerTable} name=${name} /></div>
+    <div role="cell" aria-colspan="11"><${ServerTable} name=${name} /></div>
   </div>`;
 }

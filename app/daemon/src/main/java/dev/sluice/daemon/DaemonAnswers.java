@@ -70,6 +70,25 @@ final class DaemonAnswers implements DaemonApi {
 
   @Override
   public Answer answer(Request request, @Nullable String network) {
+    EngineAnswers running = engine;
+    if (running != null && showsRates(request)) {
+      running.parts.sync.fetchTraffic();
+    }
+    return answerAlone(request, network);
+  }
+
+  private static boolean showsRates(Request request) {
+    return switch (request) {
+      case Request.Status(@Nullable String name) -> !"".equals(name);
+      case Request.Why(String kind, String _) -> kind.equals("service") || kind.equals("vip");
+      case Request.Text(List<String> words) -> !words.contains("ipvsadm");
+      case Request.Overview _ -> true;
+      default -> false;
+    };
+  }
+
+  @Override
+  public Answer answerAlone(Request request, @Nullable String network) {
     String waiting = addressWait.reason();
     if (waiting != null && !(request instanceof Request.Stop)) {
       return Answer.of(new Failure(waiting));

@@ -56,8 +56,10 @@ import dev.sluice.report.history.TrafficRecorder;
 import dev.sluice.report.snmp.SnmpService;
 import dev.sluice.report.snmp.SnmpSubject;
 import dev.sluice.report.source.ServiceFacts;
+import dev.sluice.report.status.ClusterTraffic;
 import dev.sluice.report.status.FirewallWatch;
 import dev.sluice.report.status.RowMemory;
+import dev.sluice.sync.TrafficCounts;
 import dev.sluice.vrrp.VrrpEvent;
 import java.util.List;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -147,11 +149,12 @@ final class Subsystems {
             plane::holdResetsFrom,
             this::heard);
     bfd = new BfdService(timers, this::append, this::bfdChanged, vrrp);
-    sync = new SyncService(director, coreExecutor, plane::get, this::append);
+    sync = new SyncService(director, coreExecutor, plane::get, this::append, this::ownTraffic);
     announced = new AnnounceService(director, this::append);
     watch =
         new ServiceWatch(director.view(), core::soon, this::append, director::post, vrrp::announce);
-    services = new ServiceFacts(director.view(), plane::get, watch, checks::snapshot);
+    services =
+        new ServiceFacts(director.view(), plane::get, watch, checks::snapshot, sync::peerTraffic);
     rivals = new RivalWatch(vrrp::snapshot, vrrp::states, watch, core::soon, this::append);
     losses = new LossWatch(new LocalClients(watch.traffic(), director.view()));
     daemons = new SyncDaemons(director.view(), plane::table, sync.access(), choice);
@@ -193,6 +196,10 @@ final class Subsystems {
                     configuration::changeInstances));
     dbus = new BusService(vrrp, signals);
     reloadFiles = signals.files();
+  }
+
+  private TrafficCounts ownTraffic() {
+    return ClusterTraffic.forPeers(watch.traffic());
   }
 
   private static Options directorOptions(RunOptions options) {

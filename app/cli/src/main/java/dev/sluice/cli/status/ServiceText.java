@@ -5,6 +5,7 @@ import static dev.sluice.cli.status.StatusText.NONE;
 
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.api.status.ClientRates;
 import dev.sluice.api.status.PlaneType;
 import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.ServerTrouble;
@@ -15,6 +16,7 @@ import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.api.status.StatusReport.Service;
 import dev.sluice.api.status.StatusReport.Symptom;
 import dev.sluice.api.why.WhyService;
+import dev.sluice.cli.text.ClientRatesText;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.cli.text.TroubleText;
@@ -67,6 +69,7 @@ public final class ServiceText {
       some = true;
       noteNames(s);
       out.append("  ").append(serviceLine(s)).append('\n');
+      out.append(clients(s));
       if (s.sorryServer() != null) {
         out.append("      sorry server ")
             .append(s.sorryServer())
@@ -85,7 +88,15 @@ public final class ServiceText {
     }
     if (!some) {
       to.print(NONE);
+    } else {
+      to.print(ClientRatesText.lacking(report.ratesLack()));
     }
+  }
+
+  /** The rates of the whole cluster; empty if the service has had no attempt for a minute. */
+  private static String clients(Service s) {
+    ClientRates rates = s.clients();
+    return rates == null ? "" : "      clients: " + ClientRatesText.rates(rates.recent()) + "\n";
   }
 
   private void noteNames(Service s) {

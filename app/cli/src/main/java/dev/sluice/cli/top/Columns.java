@@ -1,11 +1,14 @@
 package dev.sluice.cli.top;
 
 import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.api.status.ClientCounts;
+import dev.sluice.api.status.ClientRates;
 import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.StatusReport.Check;
 import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.cli.status.ServiceText;
+import dev.sluice.cli.text.ClientRatesText;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.top.Line.Span;
 import dev.sluice.cli.top.Line.Style;
@@ -38,9 +41,11 @@ final class Columns {
 
   /** Numbers in the order in which they give way, the last one first. */
   private enum Figure {
+    SERVED("OK/S"),
+    FAILED("FAIL/S"),
     CONNECTIONS("CONN/S"),
-    PACKETS("PKT/S"),
     ACTIVE("ACTIVE"),
+    PACKETS("PKT/S"),
     WEIGHT("WEIGHT"),
     BITS("BIT/S");
 
@@ -170,7 +175,15 @@ final class Columns {
   }
 
   private static String number(Figure column, Row row, @Nullable Counts rate) {
+    ClientCounts clients = row instanceof Row.OfService(ServiceLine s) ? s.clients() : null;
+    String unknown = row instanceof Row.OfService ? "-" : "";
     return switch (column) {
+      case SERVED ->
+          clients == null
+              ? unknown
+              : perSecond(clients.served() + clients.unverified())
+                  + (clients.unverified() > 0 ? "?" : "");
+      case FAILED -> clients == null ? unknown : perSecond(clients.failed());
       case CONNECTIONS -> rate == null ? "-" : HumanUnits.amount(rate.connections());
       case PACKETS -> rate == null ? "-" : HumanUnits.amount(rate.inPackets());
       case BITS -> rate == null ? "-" : HumanUnits.amount(8 * rate.inBytes());
@@ -188,10 +201,22 @@ final class Columns {
     };
   }
 
+  private static String perSecond(long count) {
+    return ClientRatesText.rate(ClientRates.perSecond(count));
+  }
+
+  /** Without another fault, the reason why attempts fail or their outcome is unknown. */
+  private static String trouble(ServiceLine s) {
+    ClientCounts clients = s.clients();
+    return s.trouble().isEmpty() && clients != null && clients.attempts() > clients.served()
+        ? ClientRatesText.rates(clients)
+        : s.trouble();
+  }
+
   /** What is wrong with a service; what the last check of a server saw. */
   String why(Row row) {
     return switch (row) {
-      case Row.OfService(ServiceLine s) -> s.trouble();
+      case Row.OfService(ServiceLine s) -> trouble(s);
       case Row.OfServer(String _, Real r) -> {
         Check check = r.check();
         yield ServiceText.pause(r) + (check == null ? "not checked" : ServiceText.evidence(check));
@@ -202,7 +227,7 @@ final class Columns {
   /** The selected line in words, with what may have had no room in its columns. */
   String detail(Row row) {
     return switch (row) {
-      case Row.OfService(ServiceLine s) -> s.trouble();
+      case Row.OfService(ServiceLine s) -> trouble(s);
       case Row.OfServer(String service, Real r) ->
           (drained(service, r) == null ? "" : "drained; ")
               + "weight "

@@ -1,6 +1,7 @@
 package dev.sluice.cli.top;
 
 import dev.sluice.api.OpenEnum;
+import dev.sluice.api.status.ClientCounts;
 import dev.sluice.api.status.ServerTrouble;
 import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.StatusReport;
@@ -15,7 +16,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A service without its servers. The daemon writes these lines for {@code top}: of ten thousand
@@ -29,6 +32,8 @@ import java.util.stream.Stream;
  * @param servers their addresses and ports, with a blank between them
  * @param title its configured name; empty: it has none
  * @param serverNames those of its servers, with a blank between them
+ * @param clients the attempts of the last seconds on all directors; null: the daemon is older, or
+ *     has seen none
  */
 public record ServiceLine(
     String name,
@@ -42,7 +47,8 @@ public record ServiceLine(
     String trouble,
     String servers,
     String title,
-    String serverNames) {
+    String serverNames,
+    @Nullable ClientCounts clients) {
   /** As it is shown. */
   String label() {
     return title.isEmpty() ? name : ObjectNames.label(title, name);
@@ -106,7 +112,8 @@ public record ServiceLine(
         s.reals().stream()
             .map(Real::name)
             .filter(Objects::nonNull)
-            .collect(Collectors.joining(" ")));
+            .collect(Collectors.joining(" ")),
+        s.clients() == null ? null : s.clients().recent());
   }
 
   /** As the daemon's orders have it. */
@@ -166,7 +173,8 @@ public record ServiceLine(
             PlainText.of(trouble),
             servers,
             title,
-            serverNames)
+            serverNames,
+            clients == null ? "" : field(clients))
         + "\n";
   }
 
@@ -197,6 +205,19 @@ public record ServiceLine(
         field[12],
         field[13],
         field.length > 14 ? field[14] : "",
-        field.length > 15 ? field[15] : "");
+        field.length > 15 ? field[15] : "",
+        field.length > 16 ? clients(field[16]) : null);
+  }
+
+  private static String field(ClientCounts c) {
+    return LongStream.of(c.toArray()).mapToObj(Long::toString).collect(Collectors.joining(" "));
+  }
+
+  private static @Nullable ClientCounts clients(String field) {
+    if (field.isEmpty()) {
+      return null;
+    }
+    return ClientCounts.fromArray(
+        Stream.of(field.split(" ", -1)).mapToLong(Long::parseLong).toArray());
   }
 }

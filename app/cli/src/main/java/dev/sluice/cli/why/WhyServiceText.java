@@ -1,15 +1,20 @@
 package dev.sluice.cli.why;
 
+import dev.sluice.api.status.ClientCounts;
+import dev.sluice.api.status.ClientRates;
+import dev.sluice.api.status.FailureReason;
 import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.ServerTrouble;
 import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.StatusReport.Service;
 import dev.sluice.api.why.WhyService;
 import dev.sluice.cli.status.ServiceText;
+import dev.sluice.cli.text.ClientRatesText;
 import dev.sluice.cli.text.TroubleText;
 import dev.sluice.diagnose.symptom.DropVerdict;
 import dev.sluice.linux.Addresses;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** {@code sluice why service ADDRESS[:PORT]}: whether its clients are served. */
 final class WhyServiceText {
@@ -31,6 +36,8 @@ final class WhyServiceText {
                   ? ", but " + notForwarded + "\n"
                   : p.signs().isEmpty() ? withoutSign(s, why) : fallback(s) + "\n")
           .append(TroubleText.paragraphs(p.signs(), "  ! "))
+          .append(clients(s, p.signs().isEmpty()))
+          .append(ClientRatesText.lacking(why.ratesLack()))
           .append(whoGoesTogether(s))
           .append(whatServersSee(s))
           .append(portDrops(s))
@@ -46,6 +53,52 @@ final class WhyServiceText {
           .append(whereClientsGo(s));
     }
     return text.toString();
+  }
+
+  /** What the clients get on all directors together, and where to look if most of them fail. */
+  private static String clients(Service s, boolean needsAdvice) {
+    ClientRates rates = s.clients();
+    if (rates == null) {
+      return "";
+    }
+    ClientCounts counts = latest(rates);
+    FailureReason reason = needsAdvice && mostFail(counts) ? counts.mainReason() : null;
+    return "  clients now: "
+        + ClientRatesText.rates(rates.recent())
+        + "\n"
+        + "  in the last minute: "
+        + ClientRatesText.counts(rates.lastMinute())
+        + "\n"
+        + (reason == null ? "" : "  " + advice(reason, s) + "\n")
+        + (rates.blindSpot() == null ? "" : "  " + rates.blindSpot() + ".\n");
+  }
+
+  /** The last seconds, unless the service has so few clients that none came in that time. */
+  private static ClientCounts latest(ClientRates rates) {
+    return rates.recent().attempts() > 0 ? rates.recent() : rates.lastMinute();
+  }
+
+  private static boolean mostFail(ClientCounts counts) {
+    return 2 * counts.failed() > counts.attempts();
+  }
+
+  private static String advice(FailureReason reason, Service s) {
+    String advice =
+        switch (reason) {
+          case DENIED ->
+              "if these clients are legitimate, check the service's allow and deny lines and 'sluice get blocks'; 'sluice trace' shows their addresses";
+          case LIMIT ->
+              "if these clients are legitimate, raise max_new_connections or max_new_connections_per_client; clients behind one NAT address count as one";
+          case NO_SERVER ->
+              "check that a server is up, has a weight above 0, and is below its uthreshold";
+          case REFUSED -> "check that each server listens on the port of its real_server line";
+          case UNANSWERED ->
+              s.protocol().equals("udp") && s.mode().equals("NAT")
+                  ? "no answer comes back through the director: check that the servers listen, and that their gateway to the clients is the director"
+                  : "either the servers' replies do not reach the clients, or the attempts come from a scan or a flood; 'sluice trace' shows the packets";
+          case OTHER -> "'sluice trace' shows the verdict of each dropped packet";
+        };
+    return s.isLeftToPeers() ? advice + " (on the director that has the address)" : advice;
   }
 
   /** Who gets the clients that a sign is about, if not the living servers. */
@@ -209,10 +262,38 @@ final class WhyServiceText {
     return switch (s.state()) {
       case DOWN, BELOW_QUORUM, DEGRADED -> whichServers(s);
       case NEVER_REACHED -> ": it receives no packets\n";
-      default ->
-          s.protocol().equals("udp")
-              ? ": with UDP, sluice cannot tell whether clients get replies\n"
-              : moreFollows ? "\n" : ": no sign of trouble for its clients\n";
+      default -> {
+        String outcome = outcome(s, why);
+        yield outcome != null
+            ? outcome + "\n"
+            : moreFollows ? "\n" : ": no sign of trouble for its clients\n";
+      }
     };
+  }
+
+  /** The rest of the headline; null if the rates give no reason for doubt. */
+  private static @Nullable String outcome(Service s, WhyService why) {
+    ClientRates rates = s.clients();
+    ClientCounts counts = rates == null ? ClientCounts.NONE : latest(rates);
+    if (mostFail(counts)) {
+      return ", but most connection attempts fail";
+    }
+    if (10 * counts.failed() > counts.attempts()) {
+      return ", but some connection attempts fail";
+    }
+    if (rates != null && mostFail(rates.lastMinute())) {
+      return ", but most connection attempts of the last minute failed";
+    }
+    if (rates == null && s.protocol().equals("udp")) {
+      return s.mode().endsWith("NAT")
+          ? ": without a new UDP flow in the last minute, sluice cannot tell whether clients get replies"
+          : ": with UDP, sluice cannot tell whether clients get replies, as these bypass the director";
+    }
+    if (counts.unverified() > 0) {
+      return ": sluice cannot see whether its clients are served";
+    }
+    return why.ratesLack() != null && s.isLeftToPeers()
+        ? ": this director cannot see whether its clients are served"
+        : null;
   }
 }

@@ -6,6 +6,8 @@ import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.api.status.ClientCounts;
+import dev.sluice.api.status.ClientRates;
 import dev.sluice.api.status.InstanceState;
 import dev.sluice.api.status.PlaneType;
 import dev.sluice.api.status.ServerCondition;
@@ -99,7 +101,9 @@ final class Answers {
                 0,
                 new Check("HTTP_GET", false, "HTTP 503, expected 200", 4, "2026-12-22T11:59:19Z"),
                 none())),
-        service("192.0.2.20", 80, "tcp", "wlc", "up", 200L * number, server("10.1.0.21", 80)));
+        Samples.withClients(
+            service("192.0.2.20", 80, "tcp", "wlc", "up", 200L * number, server("10.1.0.21", 80)),
+            ClientRates.of(new ClientCounts(500, 0, 2, 0, 0, 0, 0, 0), ClientCounts.NONE, null)));
   }
 
   private static List<StatusReport.CheckDetail> none() {
@@ -189,7 +193,7 @@ final class Answers {
         new Lease(10, true));
   }
 
-  private static StatusReport head(List<Service> services) {
+  static StatusReport head(List<Service> services) {
     List<Problem> problems =
         services.stream()
             .filter(s -> s.state() == ServiceCondition.DEGRADED)

@@ -76,13 +76,13 @@ class ScreenTest {
             warning (w): 192.0.2.10:443/tcp: 1 of 3 servers is down
             VRRP  dns FAULT 1m4s  web MASTER 3d  shop BACKUP 2h
             in  2.2M pkt/s  1.7G bit/s  table  812k/4.2M  out  2.0M pkt/s 15.7G bit/s
-              SERVICE            STATE                 CONN/S  PKT/S ACTIVE WEIGHT  BIT/S
-            > 192.0.2.10:443/tcp DEGRADED 1/3           18.2k   182k  83.1k     mh   146M
-                10.1.0.11:443    UP 4d                      0      0  82.0k    100      0
-                10.1.0.12:443    DRAINING 9m10s left        0      0   1.1k      0      0
-                10.1.0.13:443    DOWN 45s                   0      0      0      0      0
-              192.0.2.53:53/udp  UP 1/1                  200k   2.0M  82.0k     rr   1.6G
-              192.0.2.20:80/tcp  UP 1/1                   100   1.0k  82.0k    wlc   800k
+              SERVICE            STATE                   OK/S FAIL/S CONN/S ACTIVE  PKT/S
+            > 192.0.2.10:443/tcp DEGRADED 1/3               -      -  18.2k  83.1k   182k
+                10.1.0.11:443    UP 4d                                    0  82.0k      0
+                10.1.0.12:443    DRAINING 9m10s left                      0   1.1k      0
+                10.1.0.13:443    DOWN 45s                                 0      0      0
+              192.0.2.53:53/udp  UP 1/1                     -      -   200k  82.0k   2.0M
+              192.0.2.20:80/tcp  UP 1/1                   100    0.4    100  82.0k   1.0k
 
 
 
@@ -171,13 +171,13 @@ class ScreenTest {
             warning (w): 192.0.2.10:443/tcp: 1 of 3 servers is down
             VRRP  dns FAULT 1m4s  web MASTER 3d  shop BACKUP 2h
             in  2.2M pkt/s  1.7G bit/s  table  812k/4.2M
-              SERVICE            STATE                 CONN/S  PKT/S
-              192.0.2.10:443/tcp DEGRADED 1/3           18.2k   182k
-                10.1.0.11:443    UP 4d                      0      0
-            >   10.1.0.12:443    DRAINING 9m10s left        0      0
-                10.1.0.13:443    DOWN 45s                   0      0
-              192.0.2.53:53/udp  UP 1/1                  200k   2.0M
-              192.0.2.20:80/tcp  UP 1/1                   100   1.0k
+              SERVICE            STATE                   OK/S FAIL/S
+              192.0.2.10:443/tcp DEGRADED 1/3               -      -
+                10.1.0.11:443    UP 4d
+            >   10.1.0.12:443    DRAINING 9m10s left
+                10.1.0.13:443    DOWN 45s
+              192.0.2.53:53/udp  UP 1/1                     -      -
+              192.0.2.20:80/tcp  UP 1/1                   100    0.4
 
 
 

@@ -3,10 +3,24 @@ package dev.sluice.cli.top;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.api.status.ClientCounts;
+import dev.sluice.api.status.ClientRates;
+import dev.sluice.api.testing.Samples;
 import dev.sluice.cli.status.StatusTextTest;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ServiceLineTest {
+  @Test
+  void theRatesSurviveTheLineAndAnOlderDaemonHasNone() {
+    var counts = new ClientCounts(1, 2, 3, 4, 5, 6, 7, 8);
+    var service =
+        Samples.withClients(Answers.services(1).getFirst(), ClientRates.of(counts, counts, null));
+    String line = ServiceLine.of(Answers.head(List.of(service))).getFirst().line().stripTrailing();
+    assertThat(ServiceLine.parse(line).clients()).isEqualTo(counts);
+    assertThat(ServiceLine.parse(line.substring(0, line.lastIndexOf('\t'))).clients()).isNull();
+  }
+
   @Test
   void aPausedServerIsAFaultOfItsService() {
     ServiceLine line =

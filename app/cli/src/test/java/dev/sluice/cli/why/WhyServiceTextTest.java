@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Api;
 import dev.sluice.api.OpenEnum;
+import dev.sluice.api.status.ClientCounts;
+import dev.sluice.api.status.ClientRates;
 import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.Serving;
@@ -56,6 +58,63 @@ class WhyServiceTextTest {
         .startsWith("192.0.2.1:80/tcp is down")
         .doesNotContain("no sign");
     assertThat(why("up", "master")).contains("no sign of trouble for its clients");
+  }
+
+  private static WhyService withRates(
+      Serving serving, ClientCounts recent, ClientCounts minute, String blindSpot) {
+    var service =
+        Samples.of(
+            Service.class,
+            "192.0.2.1",
+            80,
+            "tcp",
+            "rr",
+            "NAT",
+            ServiceCondition.UP,
+            1,
+            null,
+            false,
+            0,
+            0,
+            0,
+            List.of(SERVER),
+            false,
+            serving);
+    var rates = ClientRates.of(recent, minute, blindSpot.isEmpty() ? null : blindSpot);
+    return WhyService.of(List.of(Samples.withClients(service, rates)), List.of(), null);
+  }
+
+  @Test
+  void mostAttemptsThatFailAreNamedWithTheirReason() {
+    var counts = new ClientCounts(50, 0, 2, 100, 0, 0, 0, 0);
+    assertThat(WhyServiceText.of(withRates(Serving.MASTER, counts, counts, "")))
+        .startsWith("192.0.2.1:80/tcp is up, but most connection attempts fail\n")
+        .contains(
+            "clients now: 10/s served, 20/s failed (20/s dropped by a connection limit; 0.4/s denied by")
+        .contains("raise max_new_connections");
+  }
+
+  @Test
+  void rareClientsAreJudgedByTheLastMinute() {
+    var minute = new ClientCounts(0, 0, 0, 0, 0, 3, 0, 0);
+    assertThat(WhyServiceText.of(withRates(Serving.MASTER, ClientCounts.NONE, minute, "")))
+        .contains("most connection attempts fail", "0 served, 3 failed (refused by the server)");
+  }
+
+  @Test
+  void anOutcomeThatCannotBeSeenIsNotCalledHealthy() {
+    var counts = new ClientCounts(0, 50, 0, 0, 0, 0, 0, 0);
+    assertThat(WhyServiceText.of(withRates(Serving.MASTER, counts, counts, "It is hidden")))
+        .contains("cannot see", "10/s forwarded (outcome not visible)", "It is hidden.")
+        .doesNotContain("no sign");
+  }
+
+  @Test
+  void aBackupThatLacksTheRatesOfAPeerSaysSo() {
+    var why = withRates(Serving.STANDBY, ClientCounts.NONE, ClientCounts.NONE, "");
+    assertThat(WhyServiceText.of(why.lacking(List.of("lb1 runs an older version of sluice"))))
+        .contains("client rates are incomplete: lb1 runs an older version")
+        .doesNotContain("no sign");
   }
 
   /** Half of them may go to a dead server that nobody checks. */

@@ -13,13 +13,18 @@ import dev.sluice.lvs.connection.SharedConnection.Server;
 import dev.sluice.report.source.SyncSource;
 import dev.sluice.sync.ConnectionAccess;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.PeerTraffic;
 import dev.sluice.sync.SyncDesired;
 import dev.sluice.sync.SyncSnapshot;
+import dev.sluice.sync.TrafficCounts;
 import dev.sluice.sync.driver.SyncDriver;
+import dev.sluice.sync.machine.TrafficExchange;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -30,9 +35,13 @@ import org.jspecify.annotations.Nullable;
  * at a time; the rest from any.
  */
 public final class SyncService implements SyncSource, AutoCloseable {
+  /** Enough for a round trip between distant sites, and short enough for {@code status}. */
+  private static final long TRAFFIC_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
+
   private final Consumer<JournalEvent> journal;
   private final PlaneConnections connections;
   private final Runnable changed;
+  private final TrafficExchange traffic;
   private volatile @Nullable SyncDriver driver;
   private volatile @Nullable DirectorSummary summary;
 
@@ -40,13 +49,16 @@ public final class SyncService implements SyncSource, AutoCloseable {
    * Nothing runs until {@link #apply}.
    *
    * @param core the plane's thread
+   * @param ownTraffic gives this director's counts when a peer asks, on that thread
    */
   public SyncService(
       DirectorLoop director,
       ExecutorService core,
       Supplier<@Nullable Plane> plane,
-      Consumer<JournalEvent> journal) {
+      Consumer<JournalEvent> journal,
+      Supplier<TrafficCounts> ownTraffic) {
     this.journal = journal;
+    this.traffic = new TrafficExchange(() -> onTrafficWanted(core, ownTraffic));
     this.connections =
         new PlaneConnections(
             core,
@@ -76,6 +88,7 @@ public final class SyncService implements SyncSource, AutoCloseable {
       to =
           SyncDriver.start(
               connections, event -> journal.accept(new JournalEvent.Sync(event)), changed);
+      to.exchange(traffic);
       driver = to;
       DirectorSummary last = summary;
       if (last != null) {
@@ -113,6 +126,44 @@ public final class SyncService implements SyncSource, AutoCloseable {
     if (of != null) {
       of.tell(next);
     }
+  }
+
+  private void onTrafficWanted(ExecutorService core, Supplier<TrafficCounts> ownTraffic) {
+    try {
+      core.execute(() -> {
+        traffic.answer(ownTraffic.get());
+        wakeLinks();
+      });
+    } catch (RejectedExecutionException _) {
+      // The daemon is stopping, and the peer stops waiting when the link ends.
+    }
+  }
+
+  private void wakeLinks() {
+    SyncDriver of = driver;
+    if (of != null) {
+      of.onTrafficDue();
+    }
+  }
+
+  /** Fetches the peers' counts for {@link #peerTraffic}. It may wait, so not on the core thread. */
+  public void fetchTraffic() {
+    if (traffic.request(System.nanoTime())) {
+      wakeLinks();
+    }
+    try {
+      traffic.await(System::nanoTime, TRAFFIC_TIMEOUT_NANOS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** The counts that each peer has sent lately. */
+  public List<PeerTraffic> peerTraffic() {
+    SyncSnapshot now = snapshot();
+    return now == null
+        ? List.of()
+        : now.peers().stream().map(peer -> traffic.of(peer, System.nanoTime())).toList();
   }
 
   /** Sets which connections the peers get. */

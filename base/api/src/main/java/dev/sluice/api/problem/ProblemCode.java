@@ -59,7 +59,7 @@ public enum ProblemCode {
       "fix the cause that the kernel gives; sluice keeps trying"),
   CLIENTS_UNANSWERED(
       CRITICAL,
-      "Servers pass their checks, but the connections of clients are refused or never completed.",
+      "Servers pass their checks or have none, but the connections of clients are refused or never completed, or UDP flows through NAT get no reply. It is critical only while clients fail, and ends within 10 s after the servers serve them again.",
       "follow the steps of 'sluice why service ADDRESS'"),
   SERVER_LOOPS(
       CRITICAL,
@@ -155,7 +155,7 @@ public enum ProblemCode {
       "use lb_kind TUN or NAT for it, or move it to this network"),
   PACKETS_DROPPED(
       WARNING,
-      "This director keeps dropping packets of a service, and the configuration does not ask for that. The message names the verdict. It ends 30 s after the last drop.",
+      "This director keeps dropping packets of a service, and the configuration does not ask for that. The message names the verdict. It ends 6 s after the last drop, or up to 30 s after it if the drops were rare.",
       "apply the fix that 'sluice status' gives for the verdict; 'sluice trace' shows the packets"),
   SERVERS_DOWN(
       WARNING,

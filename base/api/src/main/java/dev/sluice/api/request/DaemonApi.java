@@ -13,4 +13,9 @@ public interface DaemonApi {
    * @param network the namespace that the daemon must be in, by the kernel's word; null: any
    */
   Answer answer(Request request, @Nullable String network);
+
+  /** Answers without waiting for the peers, so the cluster's rates may be incomplete. */
+  default Answer answerAlone(Request request, @Nullable String network) {
+    return answer(request, network);
+  }
 }

@@ -25,6 +25,19 @@ public record ClientCounts(
   /** No attempt. */
   public static final ClientCounts NONE = new ClientCounts(0, 0, 0, 0, 0, 0, 0, 0);
 
+  /** The length of {@link #toArray}. */
+  public static final int OUTCOMES = 8;
+
+  /** The counts that {@link #toArray} has given. Further elements are ignored. */
+  public static ClientCounts fromArray(long[] c) {
+    return new ClientCounts(c[0], c[1], c[2], c[3], c[4], c[5], c[6], c[7]);
+  }
+
+  /** The components in their order, which other versions rely on: peers and {@code top} get it. */
+  public long[] toArray() {
+    return new long[] {served, unverified, denied, limit, noServer, refused, unanswered, other};
+  }
+
   /** All attempts, whatever their outcome. */
   public long attempts() {
     return served + unverified + failed();

@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param site of this director, with the other sites; null: it has none
  * @param sharesChanges whether {@code share_changes} is configured
  * @param problemGroups the problems, worst first; many of one code are folded into one entry
+ * @param ratesLack the directors whose clients are missing from the services' rates, each as a
+ *     sentence with the reason
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record Overview(
@@ -42,7 +44,8 @@ public record Overview(
     @Nullable Long since,
     @Nullable SiteReport site,
     boolean sharesChanges,
-    List<ProblemGroup> problemGroups) {
+    List<ProblemGroup> problemGroups,
+    List<String> ratesLack) {
 
   /**
    * A director.
@@ -104,6 +107,8 @@ public record Overview(
    * @param since the last change of a server's state; null: none is known
    * @param dropped packets that reached no server, so far
    * @param serviceName from the configuration; null: it has none
+   * @param clients what its clients get, on all directors together; null: it has had no connection
+   *     attempt in the last minute, or the daemon is older
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Service(
@@ -125,5 +130,6 @@ public record Overview(
       long inBytes,
       @Nullable String since,
       long dropped,
-      @Nullable String serviceName) {}
+      @Nullable String serviceName,
+      @Nullable ClientRates clients) {}
 }

@@ -43,6 +43,8 @@ import org.jspecify.annotations.Nullable;
  * @param revision counts the runs of {@code apply --all} and {@code rollback --all} that the file
  *     has; 0: none
  * @param blockCount how many blocks of clients there are; they are not among the {@code overrides}
+ * @param ratesLack the directors whose clients are missing from the services' rates, each as a
+ *     sentence with the reason
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record StatusReport(
@@ -74,7 +76,8 @@ public record StatusReport(
     List<String> flapping,
     List<Problem> problems,
     long revision,
-    int blockCount) {
+    int blockCount,
+    List<String> ratesLack) {
   public StatusReport {
     // A daemon may be older than the command.
     signs = signs == null ? List.of() : signs;
@@ -86,6 +89,7 @@ public record StatusReport(
     editedFiles = editedFiles == null ? List.of() : editedFiles;
     floatingAddresses = floatingAddresses == null ? List.of() : floatingAddresses;
     flapping = flapping == null ? List.of() : flapping;
+    ratesLack = ratesLack == null ? List.of() : ratesLack;
     problems = problems == null ? ofOlderVersion(warnings, flapping) : problems;
   }
 
@@ -252,6 +256,8 @@ public record StatusReport(
    * @param name from the configuration; null: it has none
    * @param healthHold what keeps {@code /healthz} from counting it: {@code plane}, {@code table},
    *     {@code machine}, {@code quorum}; null: nothing does, or the daemon is older
+   * @param clients what its clients get, on all directors together; null: it has had no connection
+   *     attempt in the last minute, or the daemon is older
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Service(
@@ -280,7 +286,8 @@ public record StatusReport(
       boolean failOpenActive,
       @Nullable String notForwarded,
       @Nullable String name,
-      @Nullable String healthHold) {
+      @Nullable String healthHold,
+      @Nullable ClientRates clients) {
 
     /** {@code web (192.0.2.10:80/tcp)}, or the address alone. */
     public String label() {

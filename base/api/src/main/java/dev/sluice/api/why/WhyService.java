@@ -23,27 +23,36 @@ import org.jspecify.annotations.Nullable;
  *     daemon does not keep them
  * @param kubernetes why a Service is pending, or a node or pod gets none of its clients, in
  *     sentences; null: nothing is to be said
+ * @param ratesLack the directors whose clients are missing from the services' rates, each as a
+ *     sentence with the reason; null: none, or the daemon is older
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record WhyService(
     List<Place> services,
     @Nullable String notForwarded,
     @Nullable List<Event> earlier,
-    @Nullable List<String> kubernetes)
+    @Nullable List<String> kubernetes,
+    @Nullable List<String> ratesLack)
     implements WhyAnswer {
   /** Without earlier events. */
   public WhyService(List<Place> services, @Nullable String notForwarded) {
-    this(services, notForwarded, null, null);
+    this(services, notForwarded, null, null, null);
   }
 
   /** The same after these events. */
   public WhyService after(List<Event> events) {
-    return new WhyService(services, notForwarded, events, kubernetes);
+    return new WhyService(services, notForwarded, events, kubernetes, ratesLack);
   }
 
   /** The same with what Kubernetes says. */
   public WhyService with(List<String> sentences) {
-    return new WhyService(services, notForwarded, earlier, sentences);
+    return new WhyService(services, notForwarded, earlier, sentences, ratesLack);
+  }
+
+  /** The same with the directors that are missing from the rates. */
+  public WhyService lacking(List<String> directors) {
+    return new WhyService(
+        services, notForwarded, earlier, kubernetes, directors.isEmpty() ? null : directors);
   }
 
   /**

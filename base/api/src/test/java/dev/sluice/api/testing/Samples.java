@@ -1,6 +1,7 @@
 package dev.sluice.api.testing;
 
 import dev.sluice.api.problem.Problem;
+import dev.sluice.api.status.ClientRates;
 import dev.sluice.api.status.StatusReport;
 import java.lang.reflect.Array;
 import java.lang.reflect.RecordComponent;
@@ -28,6 +29,15 @@ public final class Samples {
     } catch (ReflectiveOperationException | IllegalArgumentException e) {
       throw new IllegalArgumentException(type + " does not take " + Arrays.toString(first), e);
     }
+  }
+
+  /** The same service with these rates. */
+  public static StatusReport.Service withClients(StatusReport.Service service, ClientRates rates) {
+    return of(
+        StatusReport.Service.class,
+        Arrays.stream(StatusReport.Service.class.getRecordComponents())
+            .map(field -> field.getName().equals("clients") ? rates : value(field, service))
+            .toArray());
   }
 
   /** The same report with these problems. */

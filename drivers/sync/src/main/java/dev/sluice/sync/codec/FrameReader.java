@@ -39,6 +39,7 @@ public final class FrameReader {
   private final List<@Nullable Server> servers = new ArrayList<>();
 
   private final ChangeReader changes = new ChangeReader();
+  private final TrafficFrames traffic = new TrafficFrames();
 
   /** The newest summary, perhaps not complete. */
   private SummaryReader summary = new SummaryReader();
@@ -189,6 +190,13 @@ public final class FrameReader {
         summary.add(need(type, body, 3));
         yield summary.complete();
       }
+      case TrafficFrames.OFFER -> new Message.OffersTraffic();
+      case TrafficFrames.WANT -> new Message.WantTraffic();
+      case TrafficFrames.ROW -> {
+        traffic.read(body);
+        yield null;
+      }
+      case TrafficFrames.END -> traffic.complete();
       case FrameFormat.END -> new Message.End();
       case FrameFormat.BYE -> new Message.Bye(oneLine(body, FrameFormat.MAX_REASON));
       default -> {

@@ -84,6 +84,9 @@ public final class FrameWriter {
         write(FrameFormat.GONE, server);
       }
       case Message.Summary(DirectorSummary director) -> summary(director);
+      case Message.OffersTraffic _ -> begin(TrafficFrames.OFFER, 0);
+      case Message.WantTraffic _ -> begin(TrafficFrames.WANT, 0);
+      case Message.Traffic(var counts) -> TrafficFrames.write(counts, this);
       case Message.End _ -> begin(FrameFormat.END, 0);
       case Message.Bye(String reason) -> {
         byte[] text =

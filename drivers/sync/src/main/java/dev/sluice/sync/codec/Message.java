@@ -3,6 +3,7 @@ package dev.sluice.sync.codec;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot.Gap;
+import dev.sluice.sync.TrafficCounts;
 import java.util.List;
 
 /**
@@ -99,6 +100,21 @@ public sealed interface Message {
 
   /** What the sender says of itself, when that has changed. The first releases say nothing. */
   record Summary(DirectorSummary director) implements Message {}
+
+  /**
+   * Between rounds, a sender says that it can send {@link Traffic}. Earlier releases skip this
+   * message and the next two.
+   */
+  record OffersTraffic() implements Message {}
+
+  /**
+   * A sender asks the receiver for its {@link Traffic}. The answer comes on the connection of the
+   * other direction, because only a sender may speak at any time.
+   */
+  record WantTraffic() implements Message {}
+
+  /** The sender's recent connection attempts. */
+  record Traffic(TrafficCounts counts) implements Message {}
 
   /**
    * The last word, before the connection is closed.

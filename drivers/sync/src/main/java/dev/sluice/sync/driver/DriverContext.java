@@ -12,6 +12,7 @@ import dev.sluice.sync.machine.LinkHost;
 import dev.sluice.sync.machine.RecordRecipients;
 import dev.sluice.sync.machine.StoreReader;
 import dev.sluice.sync.machine.Timing;
+import dev.sluice.sync.machine.TrafficExchange;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.Set;
@@ -40,6 +41,7 @@ final class DriverContext implements LinkHost {
   private boolean ended;
   private volatile long progressAt = System.nanoTime();
   volatile Set<InetAddress> peers = Set.of();
+  volatile @Nullable TrafficExchange traffic;
 
   /** What we tell the others of ourselves; null: nothing yet. */
   volatile @Nullable DirectorSummary summary;
@@ -77,6 +79,11 @@ final class DriverContext implements LinkHost {
   @Override
   public @Nullable DirectorSummary summary() {
     return summary;
+  }
+
+  @Override
+  public @Nullable TrafficExchange traffic() {
+    return traffic;
   }
 
   @Override

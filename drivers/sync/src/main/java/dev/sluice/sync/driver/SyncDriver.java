@@ -11,6 +11,7 @@ import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.sync.machine.Greeting;
 import dev.sluice.sync.machine.PeerTable;
 import dev.sluice.sync.machine.ReceivingLink;
+import dev.sluice.sync.machine.TrafficExchange;
 import java.net.InetAddress;
 import java.security.SecureRandom;
 import java.util.List;
@@ -33,6 +34,7 @@ public final class SyncDriver implements AutoCloseable {
   private @Nullable DriverContext shared;
   private @Nullable PeerAcceptor acceptor;
   private @Nullable DirectorSummary told;
+  private @Nullable TrafficExchange traffic;
   private boolean closed;
 
   /** For readers, who take no lock of the driver; null: nothing runs. */
@@ -105,6 +107,7 @@ public final class SyncDriver implements AutoCloseable {
         new DriverContext(
             access, events, changed, source, Greeting.of(new SecureRandom().nextLong()));
     made.summary = told;
+    made.traffic = traffic;
     shared = made;
     DriverContext.start("scanner", Supervisor.restarting(made.scanner::isClosed, made.scanner));
     return made;
@@ -165,6 +168,16 @@ public final class SyncDriver implements AutoCloseable {
       shared.summary = summary;
       shared.scanner.wake();
     }
+  }
+
+  /** Makes the links take part in this exchange; to be called before the first {@link #apply}. */
+  public synchronized void exchange(TrafficExchange exchange) {
+    traffic = exchange;
+  }
+
+  /** Wakes the links, because the {@link TrafficExchange} has a message for them. */
+  public void onTrafficDue() {
+    onSharingChanged();
   }
 
   /** Has the connections scanned soon, as others are to be sent now. */

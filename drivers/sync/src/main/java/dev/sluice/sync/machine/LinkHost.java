@@ -20,6 +20,11 @@ public interface LinkHost {
   /** What we tell the others of ourselves; null: nothing yet. */
   @Nullable DirectorSummary summary();
 
+  /** The exchange of traffic counts; null if this host has none. */
+  default @Nullable TrafficExchange traffic() {
+    return null;
+  }
+
   /** The monotonic clock. */
   long nanos();
 

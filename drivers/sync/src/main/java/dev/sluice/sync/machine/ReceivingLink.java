@@ -183,6 +183,10 @@ public final class ReceivingLink {
 
   /** Handles a message of the peer. */
   public Step onMessage(Message message, Transport transport) throws IOException {
+    TrafficExchange traffic = host.traffic();
+    if (attempt.greeted && traffic != null && traffic.onMessage(address, message, host.nanos())) {
+      return READ;
+    }
     if (!attempt.greeted) {
       attempt.catchUpNanos = host.nanos();
     } else if (message instanceof Message.Clock(long nanos)) {
@@ -343,6 +347,10 @@ public final class ReceivingLink {
   public long onClosed(String reason, double chance) {
     Stage before = receiver.stage();
     receiver.broke();
+    TrafficExchange traffic = host.traffic();
+    if (traffic != null) {
+      traffic.onClosed(address);
+    }
     status.apart(reason);
     SyncSnapshot.Absence known = contact.absence();
     Instant since = known == null ? host.instant() : known.since();

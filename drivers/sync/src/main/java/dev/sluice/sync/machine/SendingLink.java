@@ -33,6 +33,7 @@ public final class SendingLink {
   private final BooleanSupplier unregister;
 
   private final SyncSender sender = new SyncSender();
+  private final TrafficExchange.@Nullable Outbox traffic;
   private @Nullable DirectorSummary sentSummary;
   private long lastScan;
 
@@ -45,6 +46,8 @@ public final class SendingLink {
     this.transport = transport;
     this.status = status;
     this.unregister = unregister;
+    TrafficExchange exchange = host.traffic();
+    this.traffic = exchange == null ? null : exchange.newOutbox();
   }
 
   /** Begins. Scans up to this number were made before the receiver came, and may be stale. */
@@ -95,8 +98,13 @@ public final class SendingLink {
     return sender.untilDue(host.nanos());
   }
 
-  /** A command waits for shared changes, so they do not wait for the next scan. */
+  /**
+   * A command waits for shared changes and traffic counts, so they do not wait for the next scan.
+   */
   public boolean hasUrgentChanges() {
+    if (traffic != null && traffic.isUrgent()) {
+      return true;
+    }
     DirectorSummary now = host.summary();
     return sentSummary != null
         && now != null
@@ -114,6 +122,9 @@ public final class SendingLink {
     if (summary != null && !summary.equals(sentSummary)) {
       transport.say(new Message.Summary(summary));
       sentSummary = summary;
+    }
+    for (Message message : traffic == null ? List.<Message>of() : traffic.take()) {
+      transport.say(message);
     }
     if (scan != null) {
       lastScan = scan.number();

@@ -102,6 +102,7 @@ public final class SyncReceiver {
     return switch (message) {
       case Hello hello -> greeted(hello, own);
       case Message.NotYet _, Message.Summary _, Message.Clock _ -> LISTEN;
+      case Message.OffersTraffic _, Message.WantTraffic _, Message.Traffic _ -> LISTEN;
       case Round next -> begins(next, own);
       case Message.Connections(var connections) ->
           round == null

@@ -62,6 +62,7 @@ public final class SyncSender {
         yield null;
       }
       case Message.NotYet _, Message.Summary _, Message.WantRecords _ -> null;
+      case Message.OffersTraffic _, Message.WantTraffic _, Message.Traffic _ -> null;
       case Message.Bye(String reason) -> "it says: " + reason;
       case Message.Hello _,
           Have _,

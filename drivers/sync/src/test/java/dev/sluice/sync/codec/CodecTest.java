@@ -3,6 +3,8 @@ package dev.sluice.sync.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
@@ -10,6 +12,7 @@ import dev.sluice.sync.DirectorSummary.State;
 import dev.sluice.sync.HandoverNotice;
 import dev.sluice.sync.SiteOrders;
 import dev.sluice.sync.SyncSnapshot.Gap;
+import dev.sluice.sync.TrafficCounts;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -20,6 +23,7 @@ import java.net.ProtocolException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -78,6 +82,12 @@ class CodecTest {
         "00000021 04 0000000000000007 0000000000000001 0000000000000009 0000000000020000",
         new Message.Round(7, 1, 9, 1 << 17));
     same("00000001 03", new Message.NotYet());
+    same("00000001 50 00000001 51", new Message.OffersTraffic(), new Message.WantTraffic());
+    var shop = new VirtualServer.Key(InetAddress.ofLiteral("192.0.2.10"), 80, Protocol.TCP);
+    same(
+        "00000015 52 06 04 0050 00000000 c000020a 00000007 00000009 00000001 53 00000001 53",
+        new Message.Traffic(new TrafficCounts(Map.of(shop, List.of(7, 9)))),
+        new Message.Traffic(new TrafficCounts(Map.of())));
     same(
         "00000019 04 0000000000000007 0000000000000001 0000000000000009",
         new Message.Round(7, 1, 9));

@@ -141,6 +141,24 @@ class AttemptsTest {
   }
 
   @Test
+  void behindTheSynProxyOnlyTheServerCompletesAConnection() {
+    with(
+        List.of(NAT, FULLNAT),
+        (r, _) -> {
+          r.serveProxied(1);
+          r.tick();
+          Segment call = r.forward(ack(r.forward(r.syn(1000))));
+          assertThat(nextSecond(r))
+              .extracting(Attempts::opened, Attempts::completed)
+              .containsExactly(1L, 0L);
+          r.forward(acceptance(call));
+          assertThat(nextSecond(r))
+              .extracting(Attempts::opened, Attempts::completed)
+              .containsExactly(0L, 1L);
+        });
+  }
+
+  @Test
   void aSynWithoutAServerIsADrop() {
     with(
         List.of(DR),

@@ -13,6 +13,8 @@ import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.lvs.symptom.Symptom;
 import java.net.InetAddress;
 import java.time.Instant;
@@ -21,8 +23,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,17 +34,19 @@ import org.jspecify.annotations.Nullable;
  * kind or scope, and when its servers leave the table. Its problem stays until there is evidence.
  *
  * <pre>
- *   critical  clients come here, and one has failed in the last two minutes
- *   warning   none has, and the blamed servers have not been cleared
- *   resolved  they are cleared or no longer configured, and there was no symptom for 10 s
+ *   critical  clients come here, and {@link TrafficMeter} sees them fail
+ *   warning   none fails, and the blamed servers have not been cleared
+ *   resolved  they are cleared or no longer configured, and there was no symptom for 5 s (probes: 10 s)
  *   dropped   no evidence can come (backup, SYN proxy), and no failure was seen for 10 min
  * </pre>
  */
 final class ClientProblems {
-  /** Longer than a symptom takes to return, and than the interval of probes during a fault. */
-  static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  /** Longer than a symptom takes to return while clients fail. */
+  static final long RECOVERY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private static final long FAILING_NANOS = TimeUnit.MINUTES.toNanos(2);
+  /** Longer than the interval of probes during a fault. */
+  private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
   private static final long UNOBSERVED_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   /** Has either a service or an address. */
@@ -49,17 +55,18 @@ final class ClientProblems {
 
   private static final class Open {
     final Instant since;
-    final SuspectServers suspects;
+    final SuspectServers suspects = new SuspectServers();
     final Map<Object, ActiveSymptom> logged = new LinkedHashMap<>();
     ActiveSymptom latest;
     long seenAt;
     int signs;
     long hiddenAt;
+    long failedAt;
     boolean othersServe;
 
     Open(ActiveSymptom first, long now) {
       since = first.since();
-      suspects = new SuspectServers(now);
+      failedAt = now;
       latest = first;
       seenAt = now;
       hiddenAt = now;
@@ -67,11 +74,13 @@ final class ClientProblems {
   }
 
   private final DirectorView view;
+  private final TrafficMeter traffic;
   private final Consumer<JournalEvent> journal;
   private final Map<Key, Open> open = new LinkedHashMap<>();
   private long updatedAt;
 
-  ClientProblems(DirectorView view, Consumer<JournalEvent> journal) {
+  ClientProblems(DirectorView view, TrafficMeter traffic, Consumer<JournalEvent> journal) {
+    this.traffic = traffic;
     this.view = view;
     this.journal = journal;
   }
@@ -80,6 +89,19 @@ final class ClientProblems {
   static boolean getsClients(DirectorView view, VirtualServer.Key service) {
     Serving serving = view.serving(service);
     return serving.isHere() || serving == Serving.LOCAL;
+  }
+
+  /** The servers of a service that have no weight because they are down or drained. */
+  static Set<RealKey> takenOut(DirectorView view, ServiceTable.Service service) {
+    ServicePool pool = view.poolOf(service.key());
+    if (pool == null) {
+      return Set.of();
+    }
+    return pool.status().reals().stream()
+        .filter(real ->
+            real.weight() == 0 && (!real.alive() || view.drain(pool.key(), real.key()) != null))
+        .map(real -> view.place(pool.key(), service.key(), real.key()))
+        .collect(Collectors.toSet());
   }
 
   /** Takes the present symptoms; once a second. */
@@ -140,6 +162,9 @@ final class ClientProblems {
       Map<ProblemCode, Open> its = byService.getOrDefault(service.key(), Map.of());
       its.forEach((code, problem) -> {
         problem.othersServe = !problem.suspects.areAlone(service);
+        if (traffic.recent(service.key(), 1).failed() > 0) {
+          problem.failedAt = now;
+        }
         if (code == ProblemCode.SERVER_BEHIND_ROUTER) {
           // Only the table's servers are probed, and any other symptom hides this one.
           if (its.size() > 1 || problem.seenAt == now || !problem.suspects.areAllIn(service)) {
@@ -157,7 +182,8 @@ final class ClientProblems {
   }
 
   private boolean ends(Key key, Open problem, @Nullable Plane plane, NameLookup names) {
-    if (updatedAt - problem.seenAt < SETTLE_NANOS) {
+    boolean probed = key.service == null || key.code == ProblemCode.SERVER_BEHIND_ROUTER;
+    if (updatedAt - problem.seenAt < (probed ? SETTLE_NANOS : RECOVERY_NANOS)) {
       return false;
     }
     VirtualServer.Key service = key.service;
@@ -167,7 +193,7 @@ final class ClientProblems {
       if (!problem.suspects.isEmpty()) {
         boolean unobserved =
             !getsClients(view, service) || (plane != null && plane.isProxying(service));
-        return unobserved && updatedAt - problem.suspects.failedAt() >= UNOBSERVED_NANOS;
+        return unobserved && updatedAt - problem.failedAt >= UNOBSERVED_NANOS;
       }
     }
     problem
@@ -203,10 +229,9 @@ final class ClientProblems {
     boolean harmless =
         key.code == ProblemCode.SERVER_BEHIND_ROUTER
             || (key.code == ProblemCode.SERVER_LOOPS && problem.othersServe);
-    boolean failing = updatedAt - problem.suspects.failedAt() < FAILING_NANOS;
 
     return key.code
         .of(names.subject(service), summary, said.remedy())
-        .criticalIf(!harmless && failing && getsClients(view, service));
+        .criticalIf(!harmless && traffic.isFailing(service) && getsClients(view, service));
   }
 }

@@ -86,6 +86,8 @@ final class ClientSymptoms {
   /** Whether all servers of a symptom fail their checks, and get clients by {@code fail_open}. */
   private final Predicate<Symptom.Scope> down;
 
+  private final Function<ServiceTable.Service, Set<RealKey>> takenOut;
+
   /** Whether a service's servers are the nodes or pods of Kubernetes. */
   private final Predicate<VirtualServer.Key> fromCluster;
 
@@ -104,6 +106,7 @@ final class ClientSymptoms {
   ClientSymptoms(
       ServerInquiries inquiries,
       Predicate<Symptom.Scope> down,
+      Function<ServiceTable.Service, Set<RealKey>> takenOut,
       Predicate<VirtualServer.Key> fromCluster,
       OwnDrops drops,
       Function<Symptom.Scope, @Nullable String> settingThatDrops,
@@ -112,6 +115,7 @@ final class ClientSymptoms {
     this.settingThatDrops = settingThatDrops;
     this.names = names;
     this.down = down;
+    this.takenOut = takenOut;
     this.fromCluster = fromCluster;
     this.inquiries = inquiries;
   }
@@ -169,7 +173,7 @@ final class ClientSymptoms {
     Map<VirtualServer.Key, Set<RealKey>> left = new HashMap<>();
     for (ServiceTable.Service s :
         due.isEmpty() ? List.<ServiceTable.Service>of() : table.services()) {
-      List<Plane.Handshakes> counted = totals.getOrDefault(s.key(), List.of());
+      List<Plane.Handshakes> counted = inRotation(s, totals.getOrDefault(s.key(), List.of()));
       if (s.reals().isEmpty() || counted.isEmpty()) {
         continue;
       }
@@ -194,6 +198,19 @@ final class ClientSymptoms {
     boolean news = !left.equals(out);
     out = left;
     return news;
+  }
+
+  /**
+   * Leaves out the servers that a check or an operator has taken out but that the table still has,
+   * with weight 0. They get no client that could end their symptom, and have their own problem.
+   */
+  private List<Plane.Handshakes> inRotation(
+      ServiceTable.Service service, List<Plane.Handshakes> totals) {
+    if (totals.isEmpty() || service.reals().stream().allMatch(real -> real.weight() > 0)) {
+      return totals;
+    }
+    Set<RealKey> excluded = takenOut.apply(service);
+    return totals.stream().filter(server -> !excluded.contains(server.real())).toList();
   }
 
   @SuppressWarnings("ReferenceEquality") // comparing ten thousand services would take longer

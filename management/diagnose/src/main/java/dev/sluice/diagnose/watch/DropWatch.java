@@ -30,13 +30,15 @@ import org.jspecify.annotations.Nullable;
  * Reports the services whose packets the plane keeps dropping although nobody has asked for that.
  *
  * <p>A series of drops begins with the first one above the verdict's normal share, and ends after
- * 30 s without one. It is a problem once it has drops in enough different seconds, so the size of a
- * burst does not matter.
+ * 30 s without one, or sooner if its drops were frequent. It is a problem once it has drops in
+ * enough different seconds, so the size of a burst does not matter.
  */
 final class DropWatch {
   private static final System.Logger LOG = System.getLogger(DropWatch.class.getName());
 
   private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  private static final long MIN_QUIET_NANOS = TimeUnit.SECONDS.toNanos(6);
 
   /** The weight of a second's packets in the next one's share, which so covers about 20 s. */
   private static final double MEMORY = 0.95;
@@ -65,6 +67,17 @@ final class DropWatch {
       DropVerdict verdict, Fault fault, long firstAt, long lastAt, int seconds, long packets) {
     boolean isLasting() {
       return seconds >= fault.seconds();
+    }
+
+    /**
+     * A problem ends after three of its usual gaps, so a fix shows soon and rare drops do not flap.
+     */
+    boolean hasEnded(long now) {
+      long quiet =
+          isLasting()
+              ? Math.clamp(3 * (lastAt - firstAt) / seconds, MIN_QUIET_NANOS, QUIET_NANOS)
+              : QUIET_NANOS;
+      return now - lastAt >= quiet;
     }
 
     Series plus(Series next) {
@@ -149,7 +162,7 @@ final class DropWatch {
         MEMORY * service.recentPackets + Math.max(0, total - service.totalPackets);
     service.totalPackets = total;
     service.recentDrops.replaceAll((_, drops) -> MEMORY * drops);
-    service.series.values().removeIf(series -> now - series.lastAt >= QUIET_NANOS);
+    service.series.values().removeIf(series -> series.hasEnded(now));
     news.forEach((verdict, packets) -> {
       double recent = service.recentDrops.merge(verdict, (double) packets, Double::sum);
       Fault fault = verdict.fault();

@@ -12,8 +12,13 @@ import org.jspecify.annotations.Nullable;
 final class ServiceTraffic {
   private static final int HISTORY = TrafficReport.MAX_HISTORY_SECONDS;
 
-  /** The counts by second modulo the length. Null while the last minute had no attempt. */
-  private @Nullable ClientCounts @Nullable [] history;
+  private static final int OUTCOMES = ClientCounts.OUTCOMES;
+
+  /**
+   * The components of the counts, by second modulo the length: 2 kB for each of up to ten thousand
+   * services. Null while the last minute had no attempt.
+   */
+  private int @Nullable [] history;
 
   private ClientCounts total = ClientCounts.NONE;
   private Visibility visibility = Visibility.HANDSHAKES;
@@ -36,10 +41,13 @@ final class ServiceTraffic {
     if (any) {
       total = total.plus(counts);
       lastAttemptSecond = second;
-      history = history == null ? new ClientCounts[HISTORY] : history;
+      history = history == null ? new int[HISTORY * OUTCOMES] : history;
     }
     if (history != null) {
-      history[(int) (second % HISTORY)] = any ? counts : null;
+      long[] outcomes = counts.toArray();
+      for (int i = 0; i < OUTCOMES; i++) {
+        history[offset(second) + i] = Math.clamp(outcomes[i], 0, Integer.MAX_VALUE);
+      }
       history = second - lastAttemptSecond < HISTORY ? history : null;
     }
     return history != null || undecided > 0;
@@ -54,7 +62,12 @@ final class ServiceTraffic {
           decide(attempts, Math.min(undecided, attempts.replies()), 0, attempts.opened());
       case IPVS_NAT ->
           decide(attempts, 0, attempts.replies() > 0 ? undecided : 0, attempts.opened());
-      case DIRECT_REPLIES, ONE_PACKET, SYN_PROXY, IPVS_DIRECT -> decide(attempts, 0, undecided, 0);
+      case SYN_PROXY -> decide(attempts, attempts.completed(), 0, attempts.opened());
+      case MIXED -> {
+        ClientCounts tcp = decide(attempts, attempts.completed(), 0, attempts.pending());
+        yield new ClientCounts(tcp.served(), tcp.unanswered(), 0, 0, 0, tcp.refused(), 0, 0);
+      }
+      case DIRECT_REPLIES, ONE_PACKET, ONE_WAY, IPVS_DIRECT -> decide(attempts, 0, undecided, 0);
     };
   }
 
@@ -98,9 +111,22 @@ final class ServiceTraffic {
     return visibility;
   }
 
-  /** The counts of one of the last 60 seconds. */
-  ClientCounts at(long second) {
-    ClientCounts counts = history == null ? null : history[(int) (second % HISTORY)];
-    return counts == null ? ClientCounts.NONE : counts;
+  /** The sum of some of the last 60 seconds, both ends included. */
+  ClientCounts sum(long firstSecond, long lastSecond) {
+    int[] counts = history;
+    if (counts == null) {
+      return ClientCounts.NONE;
+    }
+    long[] sum = new long[OUTCOMES];
+    for (long second = firstSecond; second <= lastSecond; second++) {
+      for (int i = 0; i < OUTCOMES; i++) {
+        sum[i] += counts[offset(second) + i];
+      }
+    }
+    return ClientCounts.fromArray(sum);
+  }
+
+  private static int offset(long second) {
+    return (int) (second % HISTORY) * OUTCOMES;
   }
 }

@@ -42,6 +42,7 @@ public final class ServiceWatch {
   private final ClientProblems clients;
   private final ClientSymptoms signs;
   private final DropWatch drops;
+  private final MissingReplies replies;
   private final TrafficMeter traffic = new TrafficMeter();
   private final LinkWatch links;
   private final TunnelWatch tunnels;
@@ -75,11 +76,13 @@ public final class ServiceWatch {
         new ClientSymptoms(
             new ServerInquiries(core, asked -> ServerProbe.at(asked, vips)),
             scope -> view.failedOpen(scope.service()).containsAll(scope.servers()),
+            service -> ClientProblems.takenOut(view, service),
             view::isFromCluster,
             drops::explaining,
             obstacles::settingThatDrops,
             view::names);
-    this.clients = new ClientProblems(view, journal);
+    this.clients = new ClientProblems(view, traffic, journal);
+    this.replies = new MissingReplies(view, traffic);
     this.links = new LinkWatch(core, this::around, freed);
     this.tunnels = new TunnelWatch(TunnelWatch.sending(view, core));
     this.table = new TableWatch(journal);
@@ -109,6 +112,7 @@ public final class ServiceWatch {
       director.accept(new Input.Looping(signs.looping()));
     }
     clients.update(signs.standing(), plane, now);
+    replies.update(plane);
     drops.log(() -> problems(plane));
   }
 
@@ -183,6 +187,7 @@ public final class ServiceWatch {
     List<Problem> all = new ArrayList<>(clients.problems());
     if (plane != null) {
       NameLookup names = view.names();
+      all.addAll(replies.problems(all));
       all.addAll(obstacles.problems());
       all.addAll(tunnels.problems(names::label));
       all.addAll(table.problems(view::hasClients));

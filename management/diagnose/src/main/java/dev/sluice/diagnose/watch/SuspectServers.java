@@ -8,7 +8,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -16,8 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The servers of one service that symptoms have blamed, until the counters clear them. */
 final class SuspectServers {
-  /** A handshake that takes longer has failed. */
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private enum Blame {
     /** It failed while others served, so only a connection of its own clears it. */
@@ -31,17 +28,8 @@ final class SuspectServers {
   private final Map<RealKey, Blame> suspects = new HashMap<>();
   private final Map<RealKey, Count> counts = new HashMap<>();
 
-  /** When a suspect got a connection that may still be completed. */
-  private final Map<RealKey, Long> waitingSince = new HashMap<>();
-
-  private long failedAt;
-
   /** When the first connection after the last symptom was completed; null: none was. */
   private @Nullable Long servedAt;
-
-  SuspectServers(long now) {
-    failedAt = now;
-  }
 
   /** Takes a symptom that is present. */
   void blame(Symptom.Scope scope) {
@@ -62,21 +50,16 @@ final class SuspectServers {
       // Clients that move away from a server without weight look as if it had served them.
       if (h.established() > before.completed && active.contains(h.real())) {
         suspects.remove(h.real());
-        waitingSince.remove(h.real());
+
         if (servedAt == null) {
           servedAt = now;
         }
-      } else if (h.opened() > before.opened && suspects.containsKey(h.real())) {
-        waitingSince.putIfAbsent(h.real(), now);
-        if (othersServe) {
-          suspects.put(h.real(), Blame.ALONE);
-        }
+      } else if (h.opened() > before.opened && othersServe) {
+        suspects.replace(h.real(), Blame.ALONE);
       }
     }
-    if (waitingSince.values().removeIf(since -> now - since >= PATIENCE_NANOS)) {
-      failedAt = now;
-    }
-    if (servedAt != null && now - servedAt >= ClientProblems.SETTLE_NANOS) {
+
+    if (servedAt != null && now - servedAt >= ClientProblems.RECOVERY_NANOS) {
       suspects
           .entrySet()
           .removeIf(s -> s.getValue() == Blame.SHARED || !active.contains(s.getKey()));
@@ -105,11 +88,6 @@ final class SuspectServers {
   /** Whether no other server takes clients. */
   boolean areAlone(ServiceTable.Service service) {
     return active(service).allMatch(suspects::containsKey);
-  }
-
-  /** When a client last tried one of them in vain. */
-  long failedAt() {
-    return failedAt;
   }
 
   private static Stream<RealKey> active(ServiceTable.Service service) {

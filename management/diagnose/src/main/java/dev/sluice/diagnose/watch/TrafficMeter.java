@@ -2,11 +2,13 @@ package dev.sluice.diagnose.watch;
 
 import dev.sluice.api.status.ClientCounts;
 import dev.sluice.api.status.TrafficReport;
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.lvs.Attempts;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -26,6 +28,12 @@ import org.jspecify.annotations.Nullable;
 public final class TrafficMeter {
   /** How long the totals of a removed service are kept. */
   private static final long REMOVED_SECONDS = 600;
+
+  /** A failure is current for this long if too few clients come afterwards to show a recovery. */
+  private static final int FAILING_SECONDS = 30;
+
+  /** A recovery takes this many seconds without a failure, and as many served clients. */
+  private static final int RECOVERY = 5;
 
   private final Map<VirtualServer.Key, ServiceTraffic> all = new LinkedHashMap<>();
 
@@ -68,7 +76,7 @@ public final class TrafficMeter {
       Visibility visibility =
           service == null || plane == null
               ? traffic.visibility()
-              : Visibility.of(service, seesHandshakes, plane.isProxying(key));
+              : visibility(service, plane.isProxying(key));
       return !traffic.record(seconds, attempts.getOrDefault(key, Attempts.NONE), visibility);
     });
     removedAt
@@ -90,6 +98,23 @@ public final class TrafficMeter {
     all.keySet().stream()
         .filter(key -> !services.containsKey(key))
         .forEach(key -> removedAt.putIfAbsent(key, seconds));
+  }
+
+  private Visibility visibility(ServiceTable.Service service, boolean proxying) {
+    VirtualServer.Key key = service.key();
+    return Visibility.of(
+        service, key.mark() == 0 ? key.protocol() : protocolOfMark(key), seesHandshakes, proxying);
+  }
+
+  /** The one protocol that the rules for a firewall mark match; null if there are several. */
+  private @Nullable Protocol protocolOfMark(VirtualServer.Key key) {
+    List<@Nullable Protocol> protocols = new ArrayList<>();
+    for (ServiceTable.MarkRule rule : table.rules()) {
+      if (rule.mark() == key.mark() && !protocols.contains(rule.protocol())) {
+        protocols.add(rule.protocol());
+      }
+    }
+    return protocols.size() == 1 ? protocols.getFirst() : null;
   }
 
   private Map<VirtualServer.Key, Attempts> attempts(Plane plane) {
@@ -131,9 +156,12 @@ public final class TrafficMeter {
 
   /** The sum of a service's {@link #history}. */
   public ClientCounts recent(VirtualServer.Key service, int length) {
-    return active.contains(service)
-        ? history(service, length).stream().reduce(ClientCounts.NONE, ClientCounts::plus)
-        : ClientCounts.NONE;
+    ServiceTraffic traffic = all.get(service);
+    return traffic == null ? ClientCounts.NONE : traffic.sum(firstSecond(length), seconds);
+  }
+
+  private long firstSecond(int length) {
+    return Math.max(0, seconds - Math.min(length, TrafficReport.MAX_HISTORY_SECONDS)) + 1;
   }
 
   /**
@@ -142,9 +170,8 @@ public final class TrafficMeter {
    */
   public List<ClientCounts> history(VirtualServer.Key service, int length) {
     ServiceTraffic traffic = all.get(service);
-    long first = Math.max(0, seconds - Math.min(length, TrafficReport.MAX_HISTORY_SECONDS)) + 1;
-    return LongStream.rangeClosed(first, seconds)
-        .mapToObj(second -> traffic == null ? ClientCounts.NONE : traffic.at(second))
+    return LongStream.rangeClosed(firstSecond(length), seconds)
+        .mapToObj(second -> traffic == null ? ClientCounts.NONE : traffic.sum(second, second))
         .toList();
   }
 
@@ -155,9 +182,37 @@ public final class TrafficMeter {
     ServiceTraffic traffic = all.get(key);
     ServiceTable.Service service = services.get(key);
     if (service != null && !active.contains(key)) {
-      return Visibility.of(service, seesHandshakes, false).blindSpot();
+      return visibility(service, false).blindSpot();
     }
     return traffic == null ? null : traffic.visibility().blindSpot();
+  }
+
+  /**
+   * Whether a service's clients fail now, for a reason other than the denials and limits that the
+   * configuration asks for.
+   */
+  boolean isFailing(VirtualServer.Key service) {
+    long served = 0;
+    int age = 0;
+    for (ClientCounts second : history(service, FAILING_SECONDS).reversed()) {
+      if (second.failed() > second.denied() + second.limit()) {
+        return age < RECOVERY || served < RECOVERY;
+      }
+      served += second.served() + second.unverified();
+      age++;
+    }
+    return false;
+  }
+
+  /** Whether the outcomes of a service with recent attempts follow from its servers' replies. */
+  boolean isJudgedByReplies(VirtualServer.Key service) {
+    ServiceTraffic traffic = all.get(service);
+    return traffic != null && traffic.visibility().isJudgedByReplies();
+  }
+
+  /** The service as the plane has it; null if it does not. */
+  ServiceTable.@Nullable Service inTable(VirtualServer.Key service) {
+    return services.get(service);
   }
 
   /** All services that have had attempts, each with {@code length} seconds of history. */

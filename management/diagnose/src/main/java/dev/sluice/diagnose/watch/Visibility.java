@@ -2,6 +2,7 @@ package dev.sluice.diagnose.watch;
 
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.lvs.ServiceTable;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** How much a director can see of what happens to the connections that it forwards. */
@@ -17,15 +18,22 @@ enum Visibility {
   ONE_PACKET(
       "With one-packet scheduling (ops) the director keeps no flows, so sluice cannot see whether"
           + " clients are served"),
-  SYN_PROXY(
-      "The SYN proxy completes the handshakes, so sluice cannot see whether the servers accept"
-          + " the connections"),
+  ONE_WAY(
+      "The protocol of this port has no replies, so sluice cannot see whether clients are served"),
+  /** The SYN proxy has completed the client's handshake, and sees the server complete its own. */
+  SYN_PROXY(null),
+  MIXED(
+      "The firewall mark can match both TCP and UDP, so sluice cannot tell a failed handshake from a UDP flow"),
   IPVS_NAT(
       "The kernel's IPVS counts neither handshakes nor dropped attempts, so sluice sees only"
           + " whether the servers answer at all"),
   IPVS_DIRECT(
       "The kernel's IPVS counts neither handshakes nor dropped attempts, so sluice cannot see"
           + " whether clients are served");
+
+  /** SNMP traps, syslog, NetFlow, IPFIX, sFlow, StatsD, GELF and collectd never reply. */
+  private static final Set<Integer> ONE_WAY_PORTS =
+      Set.of(162, 514, 2055, 9995, 9996, 4739, 6343, 8125, 12201, 25826);
 
   private final @Nullable String blindSpot;
 
@@ -38,9 +46,29 @@ enum Visibility {
     return blindSpot;
   }
 
-  static Visibility of(ServiceTable.Service service, boolean seesHandshakes, boolean proxying) {
+  /** Whether the servers' replies decide the outcome, and not the clients' handshakes. */
+  boolean isJudgedByReplies() {
+    return this == REPLIES || this == SYN_PROXY || this == IPVS_NAT;
+  }
+
+  /**
+   * The visibility of a service.
+   *
+   * @param protocol of its packets; null if its firewall mark can match several
+   */
+  static Visibility of(
+      ServiceTable.Service service,
+      @Nullable Protocol protocol,
+      boolean seesHandshakes,
+      boolean proxying) {
     boolean nat = service.reals().stream().allMatch(real -> real.method().translates());
-    if (service.key().protocol() == Protocol.UDP) {
+    if (protocol == null) {
+      return seesHandshakes ? MIXED : IPVS_DIRECT;
+    }
+    if (protocol == Protocol.UDP && ONE_WAY_PORTS.contains(service.key().port())) {
+      return ONE_WAY;
+    }
+    if (protocol == Protocol.UDP) {
       return service.features().onePacket() ? ONE_PACKET : nat ? REPLIES : DIRECT_REPLIES;
     }
     if (seesHandshakes) {

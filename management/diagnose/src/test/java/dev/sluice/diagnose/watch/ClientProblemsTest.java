@@ -20,6 +20,7 @@ import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.lvs.Attempts;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneWarning;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -45,18 +46,22 @@ class ClientProblemsTest {
   private DropVerdict dropped;
   private long noPort;
   private long second;
+  private long sampledOpened;
+  private long sampledCompleted;
 
   /** The probes' results never arrive, so the counters alone decide. */
   private final ClientSymptoms symptoms =
       new ClientSymptoms(
           new ServerInquiries(_ -> {}, _ -> Map.of()),
           _ -> false,
+          service -> ClientProblems.takenOut(director.view(), service),
           _ -> false,
           (_, _) -> this.dropped,
           _ -> null,
           director.view()::names);
 
-  private final ClientProblems watch = new ClientProblems(director.view(), journal::add);
+  private final TrafficMeter traffic = new TrafficMeter();
+  private final ClientProblems watch = new ClientProblems(director.view(), traffic, journal::add);
   private final Plane plane =
       (Plane)
           Proxy.newProxyInstance(
@@ -67,6 +72,7 @@ class ClientProblemsTest {
                     case "changedServices" -> Set.of(WEB);
                     case "handshakes" -> Map.of(WEB, totals());
                     case "isProxying" -> false;
+                    case "attempts" -> Map.of(WEB, attempts());
                     case "warnings" -> warnings;
                     default -> null;
                   });
@@ -100,9 +106,19 @@ class ClientProblemsTest {
         .toList();
   }
 
+  /** What the servers have counted since the last call. A new handshake is pending for a second. */
+  private Attempts attempts() {
+    long opened = one.opened + two.opened - sampledOpened;
+    long completed = one.completed + two.completed - sampledCompleted;
+    sampledOpened += opened;
+    sampledCompleted += completed;
+    return new Attempts(opened, completed, 0, opened, 0, Map.of());
+  }
+
   private void pass(int seconds) {
     for (int i = 0; i < seconds; i++) {
       long now = TimeUnit.SECONDS.toNanos(++second);
+      traffic.sample(plane, director.view().inForce());
       boolean _ = symptoms.look(plane, director.view().inForce(), now);
       watch.update(symptoms.standing(), plane, now);
     }
@@ -138,7 +154,7 @@ class ClientProblemsTest {
   }
 
   private void assertResolves(ProblemLifecycle life) {
-    pass(12);
+    pass(life.problem().is(ProblemCode.CLIENTS_UNANSWERED) ? 8 : 12);
     life.assertEnded();
     assertThat(journal.getLast()).isInstanceOf(JournalEvent.SignGone.class);
   }
@@ -196,7 +212,7 @@ class ClientProblemsTest {
   void anotherKindOfFailureIsTheSameProblem() {
     var life = outage();
     one.refused += 10;
-    pass(30);
+    pass(10);
     assertStands(life, Severity.CRITICAL);
     assertThat(watch.problems().getFirst().summary()).contains("were refused");
   }
@@ -220,10 +236,46 @@ class ClientProblemsTest {
     director.check(false, ONE, TWO);
     pass(30);
     assertThat(symptoms.standing()).isEmpty();
-    assertStands(life, Severity.CRITICAL);
+    assertStands(life, Severity.WARNING);
     director.check(true, ONE);
     one.serves(1);
     assertResolves(life);
+  }
+
+  private ProblemLifecycle firstServerFails() {
+    for (int i = 0; i < 15; i++) {
+      one.fails(5);
+      two.serves(5);
+      pass(1);
+    }
+    var life = raised(ProblemCode.CLIENTS_UNANSWERED, watch::problems);
+    assertStands(life, Severity.CRITICAL);
+    return life;
+  }
+
+  private void secondServerServes(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      two.serves(10);
+      pass(1);
+    }
+  }
+
+  @Test
+  void aServerThatItsCheckHasTakenOutIsNoLongerBlamedEvenIfTheTableKeepsIt() {
+    director.configure(instance(100) + service("192.0.2.10", "inhibit_on_failure", ONE, TWO));
+    director.check(true, ONE, TWO);
+    var life = firstServerFails();
+    director.check(false, ONE);
+    assertThat(director.view().inForce().services().getFirst().reals()).hasSize(2);
+    secondServerServes(8);
+    life.assertEnded();
+  }
+
+  @Test
+  void aDeadServerThatGetsNoMoreClientsIsOnlyAWarning() {
+    var life = firstServerFails();
+    secondServerServes(8);
+    assertStands(life, Severity.WARNING);
   }
 
   @Test

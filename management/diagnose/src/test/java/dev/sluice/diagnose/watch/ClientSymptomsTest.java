@@ -50,6 +50,7 @@ class ClientSymptomsTest {
           new ServerInquiries(
               core::add, asked -> asked.stream().collect(Collectors.toMap(a -> a, _ -> probe))),
           _ -> false,
+          _ -> Set.of(),
           _ -> fromCluster,
           (_, _) -> null,
           _ -> null,

@@ -111,7 +111,7 @@ class DropWatchTest {
         .startsWith(
             "shop (192.0.2.10:80/tcp): this director dropped 60 packets in the last 20 s (collision)");
     assertThat(life.problem().remedy()).contains("lb_kind FNAT");
-    pass(29);
+    pass(5);
     assertThat(problems()).hasSize(1);
     pass(1);
     life.assertEnded();
@@ -168,8 +168,10 @@ class DropWatchTest {
     drop("no_server", 5, 20);
     assertThat(problems()).isEmpty();
     director.check(true, ONE, TWO);
-    drop("no_server", 5, 20);
-    drop("removed", 9, 20);
+    for (int i = 0; i < 20; i++) {
+      drop("no_server", 5, 1);
+      drop("removed", 9, 1);
+    }
     assertThat(problems())
         .singleElement()
         .asString()

@@ -149,10 +149,36 @@ class TrafficMeterTest {
   }
 
   @Test
-  void handshakesOfTheSynProxyAreUnverified() {
+  void behindTheSynProxyAServerHasASecondToAccept() {
     proxying = true;
-    pass(1, WEB, tcp(10, 10, 0, 0));
-    assertThat(meter.total(WEB)).isEqualTo(new ClientCounts(0, 10, 0, 0, 0, 0, 0, 0));
+    pass(1, WEB, tcp(10, 4, 0, 0));
+    pass(1, WEB, tcp(0, 1, 0, 0));
+    assertThat(meter.total(WEB)).isEqualTo(new ClientCounts(5, 0, 0, 0, 0, 0, 5, 0));
+  }
+
+  @Test
+  void syslogByNatIsNotExpectedToReply() {
+    var syslog = new VirtualServer.Key(VIP, 514, Protocol.UDP);
+    table = table(syslog, ForwardingMethod.NAT);
+    pass(3, syslog, udp(10, 0));
+    assertThat(meter.total(syslog)).isEqualTo(new ClientCounts(0, 30, 0, 0, 0, 0, 0, 0));
+  }
+
+  @Test
+  void aFirewallMarkIsJudgedByTheProtocolOfItsRules() {
+    var mark = VirtualServer.Key.ofMark(7, 4);
+    var services = table(mark, ForwardingMethod.DR).services();
+    table = new ServiceTable(services, List.of(rule(Protocol.TCP), rule(Protocol.UDP)));
+    pass(1, mark, tcp(10, 6, 0, 0));
+    assertThat(meter.recent(mark, 1)).isEqualTo(new ClientCounts(6, 4, 0, 0, 0, 0, 0, 0));
+    table = new ServiceTable(services, List.of(rule(Protocol.TCP)));
+    pass(1, mark, tcp(10, 6, 0, 0));
+    assertThat(meter.recent(mark, 1)).isEqualTo(new ClientCounts(6, 0, 0, 0, 0, 0, 4, 0));
+  }
+
+  private static ServiceTable.MarkRule rule(Protocol protocol) {
+    return new ServiceTable.MarkRule(
+        7, 4, "", null, null, protocol, ServiceTable.Ports.ALL, ServiceTable.Ports.ALL);
   }
 
   @Test

@@ -112,7 +112,8 @@ record Answers(DaemonApi daemon) {
     String service = asked.service();
     InetAddress address = asked.address();
     Request status = address == null ? new Request.Status() : Request.Status.withoutServices();
-    Answer answer = ask(service == null ? status : new Request.Why("service", service));
+    Answer answer =
+        daemon.answerAlone(service == null ? status : new Request.Why("service", service), null);
     Refusal refusal =
         switch (answer.value()) {
           case StatusReport report ->

@@ -10,6 +10,7 @@ import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.sync.PeerTraffic;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -22,12 +23,14 @@ import org.jspecify.annotations.Nullable;
  * @param view what the director knows
  * @param planes gives the plane in use, or null
  * @param checks gives the present state of a pool's checks, on any thread
+ * @param peerTraffic gives the traffic counts that the peers have sent lately
  */
 public record ServiceFacts(
     DirectorView view,
     Supplier<@Nullable Plane> planes,
     ServiceWatch watch,
-    Function<VirtualServer.Key, List<CheckSnapshot>> checks) {
+    Function<VirtualServer.Key, List<CheckSnapshot>> checks,
+    Supplier<List<PeerTraffic>> peerTraffic) {
 
   /** The plane in use; null: none. From any thread. */
   public @Nullable Plane plane() {

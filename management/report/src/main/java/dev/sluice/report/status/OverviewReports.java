@@ -91,7 +91,8 @@ public record OverviewReports(
         since,
         status.site(),
         sharesChanges,
-        Problems.fold(status.problems()).stream().limit(MOST_WARNINGS).toList());
+        Problems.fold(status.problems()).stream().limit(MOST_WARNINGS).toList(),
+        readings.ratesLack());
   }
 
   private List<Overview.Director> directors() {
@@ -217,6 +218,7 @@ public record OverviewReports(
         s.counted().inBytes(),
         since == null ? null : times.iso(since),
         s.drops().values().stream().mapToLong(Long::longValue).sum(),
-        s.configuredName());
+        s.configuredName(),
+        s.clients());
   }
 }

@@ -1,6 +1,7 @@
 package dev.sluice.report.status;
 
 import dev.sluice.api.override.ServerDrain;
+import dev.sluice.api.status.ClientRates;
 import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.Serving;
@@ -43,7 +44,8 @@ record PoolSnapshot(
     @Nullable String unforwarded,
     @Nullable Hold hold,
     List<String> seen,
-    boolean synProxy) {
+    boolean synProxy,
+    @Nullable ClientRates clients) {
 
   /**
    * The address where the service's packets reach a server, and whether new clients are kept from
@@ -110,7 +112,8 @@ record PoolSnapshot(
         unforwarded,
         hold,
         pool.desired().persistence(),
-        config.name());
+        config.name(),
+        clients);
   }
 
   /** Checks by server. They come server by server, in the order of the servers that have some. */

@@ -42,7 +42,8 @@ public final class RowMemory {
    * What a row is made of besides the counters: equal as long as it stays the same.
    *
    * @param of the pool, or what ipvsadm wrote
-   * @param kept whether some server is kept from new clients: others may be so a moment later
+   * @param kept whether the row can change at any moment: a server is kept from new clients, or the
+   *     service has rates
    */
   public record Basis(
       VirtualServer.Key key, Object of, Serving serving, boolean reached, boolean kept) {}

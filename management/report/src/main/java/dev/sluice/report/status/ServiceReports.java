@@ -54,7 +54,8 @@ final class ServiceReports {
         s.failsOpen(),
         s.unforwarded(),
         s.configuredName(),
-        s.hold() == null ? null : s.hold().name().toLowerCase(Locale.ROOT));
+        s.hold() == null ? null : s.hold().name().toLowerCase(Locale.ROOT),
+        s.clients());
   }
 
   private StatusReport.Real real(ServiceSnapshot.Real r) {

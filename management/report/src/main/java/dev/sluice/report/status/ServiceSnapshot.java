@@ -1,6 +1,7 @@
 package dev.sluice.report.status;
 
 import dev.sluice.api.override.ServerDrain;
+import dev.sluice.api.status.ClientRates;
 import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.Serving;
@@ -32,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param unforwarded why this director cannot forward it; null: it can
  * @param hold what keeps {@code /healthz} from counting it; null: nothing does
  * @param configuredName null: it has none
+ * @param clients on all directors together; null: there was no attempt in the last minute
  */
 public record ServiceSnapshot(
     VirtualServer.Key key,
@@ -53,7 +55,8 @@ public record ServiceSnapshot(
     @Nullable String unforwarded,
     @Nullable Hold hold,
     Persistence persistence,
-    @Nullable String configuredName) {
+    @Nullable String configuredName,
+    @Nullable ClientRates clients) {
 
   /**
    * A real server, also a dead one.

@@ -46,6 +46,7 @@ public final class ServiceSnapshots {
 
   private final ServiceFacts services;
   private final CoreTurns core;
+  private final ClusterTraffic traffic;
   private final List<ServiceTable.MarkRule> rules;
   private final List<List<Subject>> pages = new ArrayList<>();
 
@@ -86,6 +87,7 @@ public final class ServiceSnapshots {
   private ServiceSnapshots(ServiceFacts services, CoreTurns core, Collection<ServicePool> pools) {
     this.services = services;
     this.core = core;
+    this.traffic = new ClusterTraffic(services.watch().traffic(), services.peerTraffic().get());
     this.rules = services.view().markRules();
     var page = new ArrayList<Subject>();
     int size = 0;
@@ -157,6 +159,7 @@ public final class ServiceSnapshots {
                 services.view().serving(key),
                 services.reached(key),
                 services.view().keepsClients(key)
+                    || traffic.hasAttempts(key)
                     || (subject instanceof Configured of
                         && !services.view().paused(of.pool()).isEmpty())));
       }
@@ -223,6 +226,11 @@ public final class ServiceSnapshots {
   <T> List<T> called(String text, Function<ServiceSnapshot, T> form) {
     ObjectName name = ObjectName.of(text);
     return picked(subject -> isCalled(subject, name), _ -> true, form);
+  }
+
+  /** The directors that are missing from the services' rates, each with the reason. */
+  List<String> ratesLack() {
+    return traffic.lacking();
   }
 
   /** Whether there is a service of this very name. */
@@ -374,7 +382,8 @@ public final class ServiceSnapshots {
             services.view().unforwarded(service),
             services.view().healthHold(service),
             services.watch().localPorts().addresses(service),
-            plane != null && plane.isProxying(service));
+            plane != null && plane.isProxying(service),
+            traffic.of(service));
     return () -> reading.of(services.checks(pool.key()));
   }
 
@@ -427,6 +436,7 @@ public final class ServiceSnapshots {
         services.view().unforwarded(s.key()),
         up ? services.view().healthHold(s.key()) : Hold.QUORUM,
         s.persistence(),
-        null);
+        null,
+        traffic.of(s.key()));
   }
 }

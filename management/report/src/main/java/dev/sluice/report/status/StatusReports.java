@@ -148,7 +148,8 @@ public final class StatusReports {
         StatusReport.flappingOf(problems),
         problems,
         services.view().revisions().own().number(),
-        services.view().overrides().blocks().size());
+        services.view().overrides().blocks().size(),
+        "".equals(name) ? List.of() : readings.ratesLack());
   }
 
   /** The problems of {@link #report}, without the cost of the rest; the same threads apply. */

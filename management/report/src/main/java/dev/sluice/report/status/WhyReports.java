@@ -91,7 +91,7 @@ public final class WhyReports {
           WhyService found = WhyService.of(called, signs, planeNote);
           return found.services().isEmpty()
               ? absent(kind.equals("vip") ? "virtual address" : "service", name)
-              : found;
+              : found.lacking(readings.ratesLack());
         };
       }
     };

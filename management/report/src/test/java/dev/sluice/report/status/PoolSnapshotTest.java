@@ -89,7 +89,8 @@ class PoolSnapshotTest {
             null,
             null,
             List.of(),
-            false)
+            false,
+            null)
         .of(checks);
   }
 

@@ -42,7 +42,7 @@ class ServiceSnapshotsTest {
   private static ServiceSnapshots of(TestDirector director) {
     var watch = new ServiceWatch(director.view(), _ -> {}, _ -> {}, _ -> {}, _ -> {});
     return new ServiceSnapshots(
-        new ServiceFacts(director.view(), () -> null, watch, _ -> List.of()), HERE);
+        new ServiceFacts(director.view(), () -> null, watch, _ -> List.of(), List::of), HERE);
   }
 
   /** People name both "fwmark 7". */

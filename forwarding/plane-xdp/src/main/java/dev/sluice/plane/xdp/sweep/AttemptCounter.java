@@ -36,7 +36,9 @@ final class AttemptCounter {
    *
    * @param refused how many of them the first server had refused
    */
-  record Moves(long all, long refused) {}
+  record Moves(long all, long refused) {
+    static final Moves NONE = new Moves(0, 0);
+  }
 
   AttemptCounter(TrafficCounters counting, ServerCounts embryonic, int realLimit) {
     this.counting = counting;
@@ -83,11 +85,12 @@ final class AttemptCounter {
       return;
     }
     long newErrors = Math.max(0, now.errors - before.errors);
+    boolean hasDatagrams = service.key().protocol() == Protocol.UDP || service.key().mark() != 0;
     var attempts =
         new Attempts(
             Math.max(0, now.opened - before.opened - moves.all()),
             now.completed - before.completed,
-            service.key().protocol() == Protocol.UDP ? newErrors : Math.max(0, refused),
+            Math.max(0, refused) + (hasDatagrams ? newErrors : 0),
             pending,
             Math.max(0, now.replies - before.replies - newErrors),
             newDrops(before.drops, now.drops));

@@ -123,13 +123,26 @@ public final class ServiceActivity {
   }
 
   void endSweep() {
-    examined.forEach(
-        service -> attemptCounter.count(service, takeAbandoned(service), real -> opening[real]));
+    Map<VirtualServer.Key, AttemptCounter.Moves> moves = new HashMap<>();
+    for (ServiceSnapshot service : examined) {
+      AttemptCounter.Moves its = takeAbandoned(service);
+      if (!its.equals(AttemptCounter.Moves.NONE)) {
+        moves.put(service.key(), its);
+      }
+    }
     forwarded = false;
     if (servicesChanged) {
       active.look(all, counting::dropped, this::movement);
     } else {
       active.lookOnlyAt(examined, counting::dropped, this::movement);
+    }
+    for (ServiceSnapshot service : examined) {
+      if (active.active().contains(service.key())) {
+        attemptCounter.count(
+            service,
+            moves.getOrDefault(service.key(), AttemptCounter.Moves.NONE),
+            real -> opening[real]);
+      }
     }
   }
 

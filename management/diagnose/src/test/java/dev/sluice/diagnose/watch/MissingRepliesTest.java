@@ -1,0 +1,148 @@
+package dev.sluice.diagnose.watch;
+
+import static dev.sluice.api.testing.ProblemLifecycle.raised;
+import static dev.sluice.director.testing.Blocks.ONE;
+import static dev.sluice.director.testing.Blocks.VIP;
+import static dev.sluice.director.testing.Blocks.instance;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Severity;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.plan.HostAddresses;
+import dev.sluice.director.testing.TestDirector;
+import dev.sluice.lvs.Attempts;
+import dev.sluice.lvs.Plane;
+import dev.sluice.vrrp.VrrpState;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** From the counts of a UDP service with NAT to its problem, second by second. */
+class MissingRepliesTest {
+  private static final VirtualServer.Key VPN = new VirtualServer.Key(VIP, 80, Protocol.UDP);
+
+  private final TestDirector director = new TestDirector();
+  private final TrafficMeter traffic = new TrafficMeter();
+  private final MissingReplies watch = new MissingReplies(director.view(), traffic);
+  private Attempts attempts = Attempts.NONE;
+  private long flows;
+  private long replies;
+
+  private final Plane plane =
+      (Plane)
+          Proxy.newProxyInstance(
+              Plane.class.getClassLoader(),
+              new Class<?>[] {Plane.class},
+              (_, method, _) ->
+                  switch (method.getName()) {
+                    case "attempts" -> Map.of(VPN, attempts);
+                    case "isProxying" -> false;
+                    case "sampledCounters" ->
+                        List.of(
+                            new Plane.ServiceCounters(
+                                VPN,
+                                Plane.Counters.NONE,
+                                List.of(
+                                    new Plane.RealCounters(
+                                        ONE,
+                                        0,
+                                        0,
+                                        new Plane.Counters(flows, flows, replies, 0, 0)))));
+                    default -> throw new AssertionError(method);
+                  });
+
+  @BeforeEach
+  void start() {
+    director.addresses = new HostAddresses(Set.of(VIP), Set.of(VIP), Set.of());
+    director.configure(
+        instance(100)
+            + """
+            virtual_server 192.0.2.10 80 {
+              lb_kind NAT
+              protocol UDP
+              real_server 192.0.2.21 80 {
+              }
+            }
+            """);
+    director.become(VrrpState.MASTER);
+  }
+
+  private void pass(int seconds, long opened, long answered, long refused) {
+    pass(seconds, new Attempts(opened, 0, refused, 0, answered, Map.of()));
+  }
+
+  private void pass(int seconds, Attempts each) {
+    attempts = each;
+    for (int i = 0; i < seconds; i++) {
+      flows += each.opened();
+      replies += each.replies();
+      traffic.sample(plane, director.view().inForce());
+      watch.update(plane);
+    }
+  }
+
+  private List<Problem> problems() {
+    return watch.problems(List.of());
+  }
+
+  @Test
+  void repliesThatStopAreCriticalUntilClientsAreServedAgain() {
+    pass(10, 10, 10, 0);
+    pass(5, 10, 0, 0);
+    var life = raised(ProblemCode.CLIENTS_UNANSWERED, this::problems);
+    assertThat(life.problem().severity()).isEqualTo(Severity.CRITICAL);
+    assertThat(life.problem().summary())
+        .contains("40 of 40 UDP flows", "nothing came from 192.0.2.21:80");
+    assertThat(life.problem().remedy()).contains("gateway").doesNotContain("'ops'");
+    pass(7, 10, 10, 0);
+    life.assertEnded();
+  }
+
+  @Test
+  void aServiceThatHasNeverRepliedIsAWarningBecauseItMayBeOneWay() {
+    pass(5, 10, 0, 0);
+    assertThat(problems())
+        .singleElement()
+        .satisfies(problem -> {
+          assertThat(problem.severity()).isEqualTo(Severity.WARNING);
+          assertThat(problem.remedy()).contains("gateway", "'ops'");
+        });
+  }
+
+  @Test
+  void oneOfTwoServersThatRefusesIsAProblem() {
+    pass(30, 10, 5, 5);
+    assertThat(problems())
+        .singleElement()
+        .satisfies(problem -> {
+          assertThat(problem.severity()).isEqualTo(Severity.CRITICAL);
+          assertThat(problem.summary()).contains("150 of 300 UDP flows", "refused");
+        });
+  }
+
+  @Test
+  void withoutClientsItBecomesAWarningAndEndsAfterTenMinutes() {
+    pass(5, 10, 0, 10);
+    pass(31, Attempts.NONE);
+    assertThat(problems()).extracting(Problem::severity).containsExactly(Severity.WARNING);
+    pass(570, Attempts.NONE);
+    assertThat(problems()).isEmpty();
+  }
+
+  @Test
+  void scansDeniedClientsAndSomeLossRaiseNothing() {
+    for (int scan = 0; scan < 10; scan++) {
+      pass(1, 20, 0, 0);
+      pass(70, new Attempts(0, 0, 0, 0, 0, Map.of("denied", 100L, "limited", 100L)));
+      assertThat(problems()).isEmpty();
+    }
+    pass(100, 100, 95, 0);
+    assertThat(problems()).isEmpty();
+  }
+}
