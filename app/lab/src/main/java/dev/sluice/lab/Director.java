@@ -168,10 +168,18 @@ public final class Director {
 
   /** The answer of any daemon to a verb, by its runtime directory; absent while nobody answers. */
   static Json ask(Path runtimeDirectory, String verb) {
+    return send(runtimeDirectory, "{\"verb\":\"%s\"}".formatted(verb));
+  }
+
+  /** The same as {@link #ask} for a request with further fields, as one line of JSON. */
+  public Json send(String request) {
+    return send(runtimeDirectory(), request);
+  }
+
+  private static Json send(Path runtimeDirectory, String line) {
     var socket = UnixDomainSocketAddress.of(runtimeDirectory.resolve("control.sock"));
     try (var channel = SocketChannel.open(socket)) {
-      ByteBuffer request =
-          ByteBuffer.wrap("{\"verb\":\"%s\"}%n".formatted(verb).getBytes(StandardCharsets.UTF_8));
+      ByteBuffer request = ByteBuffer.wrap((line + "\n").getBytes(StandardCharsets.UTF_8));
       while (request.hasRemaining()) {
         channel.write(request);
       }

@@ -10,10 +10,12 @@ import dev.sluice.bench.packet.CrowdBench;
 import dev.sluice.bench.packet.PacketBench;
 import dev.sluice.bench.packet.WholeBench;
 import dev.sluice.bench.redispatch.RedispatchBench;
+import dev.sluice.bench.rig.Piece;
 import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.scale.ScaleBench;
 import dev.sluice.bench.start.StartBench;
 import dev.sluice.bench.sync.SyncBench;
+import dev.sluice.bench.takeover.PairwiseBench;
 import dev.sluice.bench.takeover.TakeoverBench;
 import dev.sluice.bench.traffic.TrafficBench;
 import dev.sluice.bench.vrrp.OutageBench;
@@ -33,10 +35,13 @@ import org.jspecify.annotations.Nullable;
  * prints tables in Markdown, as docs/reference/performance.md holds them. {@code scale} means all
  * measurements whose names begin with {@code scale-}; without a name a few short ones run. {@code
  * --quick} runs fewer rounds, {@code --against} measures another build in turn ({@link
- * Comparison}), and {@code --launcher} runs the daemons of another build.
+ * Comparison}), and {@code --launcher} runs the daemons of another build. {@code --seed}, {@code
+ * --first} and {@code --count} choose the events of {@code pairwise}.
  */
 public final class Main {
   static final int USAGE = 2;
+  private static final int EVENTS = 200;
+  private static final int QUICK_EVENTS = 20;
   private static final List<String> USUAL = List.of("packet", "config", "start");
 
   /** What plane-packet prints, too. */
@@ -63,6 +68,7 @@ public final class Main {
     ALL.put("load-sync", SyncLoadBench::run);
     ALL.put("load-log", ConnectionLogBench::run);
     ALL.put("takeover", TakeoverBench::run);
+    ALL.put("pairwise", PairwiseBench::run);
     ALL.put("sync", SyncBench::run);
     ALL.put("vrrp-outage", OutageBench::run);
     ALL.put("redispatch-deaths", RedispatchBench::deaths);
@@ -87,7 +93,12 @@ public final class Main {
       fail("--launcher " + launcher + " is not a program: name one such as /usr/bin/sluice");
     }
     List<String> rows = only == null ? List.of() : List.of(only.split(","));
-    Run run = new Run(root, launcher, quick, System.out, rows);
+    var piece =
+        new Piece(
+            number(words, "--seed", 1),
+            number(words, "--first", 1),
+            number(words, "--count", quick ? QUICK_EVENTS : EVENTS));
+    Run run = new Run(root, launcher, quick, System.out, piece, rows);
     for (String name : (words.isEmpty() ? USUAL : words).stream().flatMap(Main::named).toList()) {
       System.out.printf("%n## %s%n%n", name);
       if (other == null) {
@@ -128,6 +139,15 @@ public final class Main {
     }
     words.remove(at);
     return words.remove(at);
+  }
+
+  /** Takes an option with a positive number out of the words. */
+  private static int number(List<String> words, String name, int byDefault) {
+    String text = option(words, name, "a number");
+    if (text != null && !text.matches("[1-9]\\d{0,5}")) {
+      fail(name + " needs a number from 1 to 999999, not '" + text + "'");
+    }
+    return text == null ? byDefault : Integer.parseInt(text);
   }
 
   private static void fail(String why) {

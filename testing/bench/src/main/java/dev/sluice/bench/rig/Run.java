@@ -16,9 +16,11 @@ import java.util.concurrent.locks.LockSupport;
  * @param launcher the program that starts the measured daemon
  * @param quick fewer and shorter rounds: shows that everything works, and large differences
  * @param out for the tables
+ * @param piece the events to play, where a measurement has seeded ones
  * @param only the rows to measure, where a measurement has names for them; empty: all
  */
-public record Run(Path root, Path launcher, boolean quick, PrintStream out, List<String> only) {
+public record Run(
+    Path root, Path launcher, boolean quick, PrintStream out, Piece piece, List<String> only) {
 
   /** Whether the row with this name is to be measured. */
   public boolean includes(String row) {

@@ -1,219 +1,195 @@
 package dev.sluice.bench.takeover;
 
+import dev.sluice.bench.takeover.Connection.Origin;
+import dev.sluice.bench.takeover.Tally.Failure;
 import dev.sluice.bench.takeover.Tally.Outcome;
-import dev.sluice.linux.Addresses;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.Inet4Address;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ProtocolFamily;
 import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
-import java.nio.ByteBuffer;
-import java.nio.channels.SelectionKey;
-import java.nio.channels.SocketChannel;
+import java.nio.channels.NetworkChannel;
+import java.nio.channels.SelectableChannel;
 import java.util.Arrays;
-import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A client's connection. It counts as one request, except that each answer of one that is kept
- * alive does. Every way to close it ends the current request as answered or as failed.
+ * A client's end of a connection. It counts as one request, except that each answer in a session
+ * does. Every way to close it ends the current request as answered or as failed.
  */
-final class Client {
+abstract sealed class Client permits TcpClient, UdpClient {
   /** A request takes up to so long, besides its round trips. */
   static final int LONGEST_MILLIS = 300;
 
-  private static final int DIALOG_EXCHANGES = 3;
-
-  /** Who is silent during a request; that decides who meets a new master first. */
-  enum Kind {
-    /** The server, before its answer. */
-    WAIT,
-    /** The client, in the middle of its request. */
-    UPLOAD,
-    /** The server, in each of three exchanges, as with TLS. */
-    DIALOG,
-    /** The client, between its requests. */
-    KEEP_ALIVE;
-
-    static final List<Kind> SHORT = List.of(WAIT, UPLOAD, DIALOG);
-  }
-
-  private interface Step {
+  /** Work that can fail as a socket does. */
+  interface Step {
     void run() throws IOException;
   }
 
-  final Load.Service service;
-  final Kind kind;
-  private final Load load;
-  private final SocketChannel channel;
-  private final InetSocketAddress local;
-  private final long openedNanos = System.nanoTime();
-  private final ByteBuffer answer = ByteBuffer.allocate(Messages.ANSWER_BYTES);
+  /**
+   * A server has answered; the times are those of {@link System#nanoTime}.
+   *
+   * @param firstNanos when the client first came, with persistence; else when it connected
+   * @param begunNanos when the request began
+   */
+  record Answered(int server, long firstNanos, long begunNanos) {}
 
+  final Connection connection;
+  final Load load;
+  final long openedNanos = System.nanoTime();
+  private final NetworkChannel channel;
+
+  /** The last answer on this connection, or on the FTP session that it belongs to. */
+  @Nullable Answered lastAnswer;
+
+  byte[] request = new byte[Messages.REQUEST_BYTES];
+  int answers;
+  boolean failed;
+  boolean repeatedSyn;
   private Tally.Cell cell;
   private long begunNanos;
   private boolean waiting;
-  private byte[] request = new byte[Messages.REQUEST_BYTES];
-  private int answers;
 
-  Client(Load load, Load.Service service, Kind kind, InetAddress from) {
+  Client(Load load, Connection connection, NetworkChannel channel) throws IOException {
     this.load = load;
-    this.service = service;
-    this.kind = kind;
-    cell = load.tally().cell(service.column());
-    boolean ipv4 = from instanceof Inet4Address;
+    this.channel = channel;
+    cell = load.tally().cell(connection.target());
     try {
-      channel =
-          SocketChannel.open(ipv4 ? StandardProtocolFamily.INET : StandardProtocolFamily.INET6);
-      channel.configureBlocking(false);
-      channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
-      local = (InetSocketAddress) channel.bind(new InetSocketAddress(from, 0)).getLocalAddress();
+      ((SelectableChannel) channel).configureBlocking(false);
+      channel.setOption(StandardSocketOptions.SO_REUSEADDR, connection.from().getPort() != 0);
+      var local = (InetSocketAddress) channel.bind(connection.from()).getLocalAddress();
+      this.connection = connection.boundTo(local);
     } catch (IOException e) {
-      throw new UncheckedIOException("the client " + from + " cannot open a socket", e);
+      channel.close();
+      throw e;
     }
   }
 
-  void connect() {
-    beginRequest();
-    attempt(
-        Outcome.REFUSED,
-        () -> {
-          if (channel.connect(service.address())) {
-            onConnected();
-          } else {
-            load.loop.watch(
-                channel,
-                SelectionKey.OP_CONNECT,
-                () -> attempt(Outcome.REFUSED, this::onConnected));
-          }
-        });
+  static ProtocolFamily familyOf(Connection connection) {
+    return connection.from().getAddress() instanceof Inet4Address
+        ? StandardProtocolFamily.INET
+        : StandardProtocolFamily.INET6;
   }
 
-  private void onConnected() throws IOException {
-    if (channel.finishConnect()) {
-      load.loop.watch(channel, SelectionKey.OP_READ, () -> attempt(Outcome.RESET, this::read));
-      attempt(Outcome.RESET, this::ask);
-    }
+  /** Connects, and sends the first request. */
+  abstract void start();
+
+  /** Sends a request; after the answer to the last one, the connection ends. */
+  abstract void ask(boolean last) throws IOException;
+
+  /** Fails the current request if it has taken too long. */
+  abstract void expire(long nowNanos);
+
+  /** Sends the next request of a session after a pause, unless the connection has ended by then. */
+  void askLater(int millis, boolean last) {
+    later(millis, () -> ask(last));
   }
 
-  /** Begins one unless one is under way. */
-  private void beginRequest() {
+  /** Begins a request unless one is under way. */
+  void beginRequest() {
     if (!waiting) {
       waiting = true;
       begunNanos = System.nanoTime();
-      cell = load.tally().cell(service.column());
+      cell = load.tally().cell(connection.target());
       cell.begun++;
     }
   }
 
-  private void ask() throws IOException {
-    beginRequest();
-    int millis = load.random.nextInt(LONGEST_MILLIS + 1);
-    long number = load.random.nextLong();
-    request =
-        switch (kind) {
-          case WAIT -> Messages.request(millis, true, number);
-          case UPLOAD -> Messages.request(0, true, number);
-          case DIALOG ->
-              Messages.request(millis / DIALOG_EXCHANGES, answers == DIALOG_EXCHANGES - 1, number);
-          case KEEP_ALIVE -> Messages.request(0, load.isStopped(), number);
-        };
-    if (kind == Kind.UPLOAD) {
-      send(0, request.length / 2);
-      later(millis, () -> send(request.length / 2, request.length));
-    } else {
-      send(0, request.length);
-    }
+  void completeRequest() {
+    waiting = false;
+    cell.onAnswer(System.nanoTime() - begunNanos);
   }
 
-  private void send(int from, int to) throws IOException {
-    if (channel.write(ByteBuffer.wrap(request, from, to - from)) < to - from) {
-      throw new IOException("the socket's buffer is full");
-    }
+  /** Whether a request that began before this time still has no answer. */
+  boolean isWaitingSince(long nanos) {
+    return waiting && begunNanos - nanos < 0;
   }
 
-  private void read() throws IOException {
-    if (channel.read(answer) < 0) {
-      throw new EOFException("closed by the server");
+  /** Checks every byte of an answer, and the server that it came from. */
+  Optional<Failure> check(byte[] answer) {
+    Target target = connection.target();
+    if (!waiting || !Messages.isAnswerTo(answer, request)) {
+      return Optional.of(failure(Outcome.WRONG_ANSWER, "not the answer to this request"));
     }
-    if (answer.hasRemaining()) {
-      return;
+    if (Messages.proxyVersionOf(answer) != target.proxyVersion()) {
+      String why = "the server got PROXY version " + Messages.proxyVersionOf(answer);
+      return Optional.of(failure(Outcome.WRONG_ANSWER, why));
     }
-    String fault = faultOf(answer.clear().array());
-    if (!fault.isEmpty()) {
-      fail(Outcome.WRONG_ANSWER, fault);
-      return;
+    if (target.showsClient()
+        && !Arrays.equals(Messages.clientOf(answer), Messages.client(connection.from()))) {
+      return Optional.of(failure(Outcome.WRONG_ANSWER, "the server saw another client"));
+    }
+    boolean remembered =
+        answers == 0 && target.isPersistent() && connection.origin() != Origin.FTP_DATA;
+    Answered before = remembered ? load.lastAnswerTo(connection) : lastAnswer;
+    long first = before == null ? openedNanos : Math.min(before.firstNanos(), openedNanos);
+    var now = new Answered(Messages.serverOf(answer), first, begunNanos);
+    if (remembered) {
+      load.remember(connection, now);
     }
     answers++;
-    boolean last = Messages.isLast(request);
-    if (last || kind == Kind.KEEP_ALIVE) {
-      waiting = false;
-      cell.onAnswer(System.nanoTime() - begunNanos);
+    lastAnswer = now;
+    if (before == null || before.server() == now.server()) {
+      return Optional.empty();
     }
-    if (last) {
-      close();
-    } else if (kind == Kind.KEEP_ALIVE) {
-      later(load.random.nextInt(3 * LONGEST_MILLIS), this::ask);
-    } else {
-      ask();
-    }
+    String why = "server %d answered instead of %d".formatted(now.server(), before.server());
+    long since = Math.min(before.begunNanos(), begunNanos);
+    return Optional.of(
+        new Failure(Outcome.OTHER_SERVER, why, connection, before.server(), first, since, false));
   }
 
-  /** What is wrong with an answer; empty: nothing. */
-  private String faultOf(byte[] bytes) {
-    int server = Messages.serverOf(bytes);
-    byte[] seen = Messages.clientOf(bytes);
-    if (!waiting || !Arrays.equals(bytes, Messages.answer(server, seen, request))) {
-      return "not the answer to this request";
-    }
-    if (service.column().showsClient() && !Arrays.equals(seen, Messages.client(local))) {
-      return "the server saw another client";
-    }
-    if (service.column() == Column.PERSISTENCE
-        && load.firstServers.computeIfAbsent(local.getAddress(), _ -> server) != server) {
-      return "the client had another server before";
-    }
-    return "";
+  /** Describes a failure of the current request at this moment, without counting it. */
+  Failure failure(Outcome outcome, String why) {
+    return new Failure(
+        outcome,
+        "%s, after %d answers".formatted(why, answers),
+        connection,
+        lastAnswer == null ? 0 : lastAnswer.server(),
+        openedNanos,
+        begunNanos,
+        repeatedSyn);
   }
 
-  void expire(long nowNanos) {
-    if (waiting && nowNanos - begunNanos > load.patience.toNanos()) {
-      fail(Outcome.TIMED_OUT, channel.isConnected() ? "connected" : "not connected");
-    }
-  }
-
-  private void later(int millis, Step step) {
-    load.loop.after(millis * Loop.MILLISECOND, () -> attempt(Outcome.RESET, step));
-  }
-
-  private void attempt(Outcome ifItFails, Step step) {
-    try {
-      if (channel.isOpen()) {
-        step.run();
-      }
-    } catch (IOException e) {
-      fail(ifItFails, String.valueOf(e.getMessage()));
-    }
-  }
-
-  private void fail(Outcome outcome, String why) {
+  /** Counts a failure, and leaves the connection open. */
+  void count(Failure failure) {
     beginRequest(); // a break between two requests fails the next one
     waiting = false;
-    String detail =
-        "%s; %s from %s port %d, after %d answers"
-            .formatted(why, kind, Addresses.text(local.getAddress()), local.getPort(), answers);
-    cell.failures.add(new Tally.Failure(outcome, detail, openedNanos, System.nanoTime()));
+    failed = true;
+    cell.failures.add(failure);
+  }
+
+  void fail(Failure failure) {
+    count(failure);
     close();
   }
 
-  private void close() {
+  void later(int millis, Step step) {
+    load.loop.after(millis * Loop.MILLISECOND, () -> attempt(Outcome.RESET, step));
+  }
+
+  void attempt(Outcome ifItFails, Step step) {
+    try {
+      if (isOpen()) {
+        step.run();
+      }
+    } catch (IOException e) {
+      fail(failure(ifItFails, String.valueOf(e.getMessage())));
+    }
+  }
+
+  boolean isOpen() {
+    return channel.isOpen();
+  }
+
+  void close() {
     try {
       channel.close();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    load.onClosed(this);
+    load.remove(this);
   }
 }

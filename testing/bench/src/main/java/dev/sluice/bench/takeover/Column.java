@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Locale;
 
 /** A column of the matrix: a service on a port of its own. */
-enum Column {
+enum Column implements Target {
   DR("DR", "DR", ""),
   NAT("NAT", "NAT", ""),
   FULLNAT("full NAT", "FNAT", ""),
@@ -43,8 +43,18 @@ enum Column {
     return (kind.endsWith("NAT") ? family.back : family.front) + (20 + number);
   }
 
-  /** Whether a server learns the client's address and port. */
-  boolean showsClient() {
+  @Override
+  public boolean showsClient() {
     return this == PROXY || !(this == HAPROXY || kind.equals("FNAT"));
+  }
+
+  @Override
+  public boolean isPersistent() {
+    return this == PERSISTENCE;
+  }
+
+  @Override
+  public int proxyVersion() {
+    return this == PROXY ? 2 : 0;
   }
 }

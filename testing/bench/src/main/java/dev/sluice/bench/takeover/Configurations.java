@@ -12,18 +12,9 @@ final class Configurations {
    * directors know each other by the first family.
    */
   static String sluice(List<Family> families, List<Column> columns, Path key, int weight) {
-    var text = new StringBuilder();
-    text.append(
-        """
-        cluster {
-          key %s
-          director lb1 %2$s11
-          director lb2 %2$s12
-        }
-        """
-            .formatted(key, families.getFirst().front));
+    var text = new StringBuilder(cluster(families.getFirst(), key));
     for (Family family : families) {
-      text.append(instance(family, ""));
+      text.append(instance(family, "", List.of(family.vip())));
       for (Column column : columns) {
         text.append(
             """
@@ -53,11 +44,24 @@ final class Configurations {
   static String keepalived(List<Family> families, int priority) {
     var text = new StringBuilder();
     String lines = "interface eth0\n  version 3\n  advert_int 0.25\n  priority " + priority;
-    families.forEach(family -> text.append(instance(family, lines)));
+    families.forEach(family -> text.append(instance(family, lines, List.of(family.vip()))));
     return text.toString();
   }
 
-  private static String instance(Family family, String lines) {
+  /** The block that names both directors by their addresses of this family. */
+  static String cluster(Family family, Path key) {
+    return """
+    cluster {
+      key %s
+      director lb1 %2$s11
+      director lb2 %2$s12
+    }
+    """
+        .formatted(key, family.front);
+  }
+
+  /** A family's VRRP instance with further lines, its VIPs and the servers' gateway. */
+  static String instance(Family family, String lines, List<String> vips) {
     return """
     vrrp_instance %s {
       virtual_router_id 51
@@ -71,7 +75,7 @@ final class Configurations {
         .formatted(
             family.word(),
             lines,
-            family.withLength(family.vip()),
+            String.join("\n    ", vips.stream().map(family::withLength).toList()),
             family.withLength(family.gateway()));
   }
 

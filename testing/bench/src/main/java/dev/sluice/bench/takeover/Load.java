@@ -1,7 +1,6 @@
 package dev.sluice.bench.takeover;
 
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -9,64 +8,64 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
- * All clients. They open connections by the clock, whatever has become of the earlier ones, and
- * repeat nothing: only TCP does. Used on the thread of the {@link Loop}.
+ * All clients. They open connections by the clock, whatever has become of the earlier ones; a
+ * subclass decides which. Used on the thread of the {@link Loop}.
  */
-final class Load {
-  /** New connections a second for each column, shared between the families. */
-  static final int RATE = 300;
+abstract sealed class Load permits ColumnLoad, MixedLoad {
+  private static final Duration MAX_EXPIRY_INTERVAL = Duration.ofMillis(400);
 
-  /** Connections of each service that stay open, and ask again and again. */
-  private static final int KEPT_ALIVE = 10;
-
-  /** So that there are always new clients, and each comes back a few times within seconds. */
-  private static final int CONNECTIONS_PER_CLIENT = 5;
-
-  private static final int ACTIVE_CLIENTS = 100;
-
-  /** A column in one family, with the addresses of its clients by their numbers. */
-  record Service(Column column, InetSocketAddress address, IntFunction<InetAddress> clients) {}
+  private record PersistentClient(Target target, InetAddress address) {
+    static PersistentClient of(Connection connection) {
+      return new PersistentClient(connection.target(), connection.from().getAddress());
+    }
+  }
 
   final Loop loop;
-  final Duration patience;
+  final Duration timeout;
   final SplittableRandom random = new SplittableRandom(1);
 
-  /** With persistence: the server that first answered each client. */
-  final Map<InetAddress, Integer> firstServers = new HashMap<>();
-
+  private final Map<PersistentClient, Client.Answered> lastServers = new HashMap<>();
   private final Set<Client> open = new HashSet<>();
-  private List<Service> services = List.of();
   private Tally tally = new Tally();
+  private boolean stopped = true;
   private long intervalNanos;
   private long nextNanos;
   private long lastTurnNanos;
-  private int rounds;
 
-  /** Clients that give a request up after {@code patience}; none asks yet. */
-  Load(Loop loop, Duration patience) {
+  /** Clients that give a request over TCP up after {@code timeout}; none asks yet. */
+  Load(Loop loop, Duration timeout) {
     this.loop = loop;
-    this.patience = patience;
+    this.timeout = timeout;
     loop.execute(() -> {
       loop.always(this::openDue);
       expire();
     });
   }
 
-  /** Begins to ask these services, and returns the tally. */
-  Tally start(List<Service> asked) {
-    long columns = asked.stream().map(Service::column).distinct().count();
-    services = asked;
-    intervalNanos = Duration.ofSeconds(1).toNanos() * asked.size() / (RATE * columns);
+  /** Opens the connections of one interval. */
+  abstract void openNext();
+
+  /** A client is about to send its first request. */
+  void onConnected(Client client) {}
+
+  /** A session has its answer. By default it asks again after a pause, a last time once stopped. */
+  void onIdle(Client client) {
+    client.later(random.nextInt(3 * Client.LONGEST_MILLIS), () -> client.ask(isStopped()));
+  }
+
+  /** A connection has ended, for whatever reason. */
+  abstract void onClosed(Client client);
+
+  /** Calls {@link #openNext} at this interval from now on, and returns the tally. */
+  Tally startEvery(long nanos) {
+    stopped = false;
+    intervalNanos = nanos;
     nextNanos = System.nanoTime();
     lastTurnNanos = nextNanos;
-    Tally first = nextTally();
-    for (int i = 0; i < KEPT_ALIVE; i++) {
-      services.forEach(service -> open(service, Client.Kind.KEEP_ALIVE));
-    }
-    return first;
+    return nextTally();
   }
 
   /** Counts the requests that begin from now on in a new tally. */
@@ -77,58 +76,71 @@ final class Load {
 
   /** Opens no more connections. Those that are kept alive ask a last time. */
   void stop() {
-    services = List.of();
+    stopped = true;
   }
 
   boolean isStopped() {
-    return services.isEmpty();
+    return stopped;
   }
 
   boolean isIdle() {
     return open.isEmpty();
   }
 
+  List<Client> clients() {
+    return List.copyOf(open);
+  }
+
   Tally tally() {
     return tally;
   }
 
+  /** Starts a client. */
+  void add(Client client) {
+    open.add(client);
+    client.start();
+  }
+
+  void remove(Client client) {
+    open.remove(client);
+    onClosed(client);
+  }
+
+  /** Runs a task after a pause, unless the clients have been stopped by then. */
+  void laterUnlessStopped(int millis, Runnable task) {
+    loop.after(
+        millis * Loop.MILLISECOND,
+        () -> {
+          if (!stopped) {
+            task.run();
+          }
+        });
+  }
+
+  /** The last answer to a persistent client's first request on a connection; null: none yet. */
+  Client.@Nullable Answered lastAnswerTo(Connection connection) {
+    return lastServers.get(PersistentClient.of(connection));
+  }
+
+  void remember(Connection connection, Client.Answered answered) {
+    lastServers.put(PersistentClient.of(connection), answered);
+  }
+
   private void openDue() {
-    if (isStopped()) {
+    if (stopped) {
       return;
     }
     long now = System.nanoTime();
     tally.longestPauseNanos = Math.max(tally.longestPauseNanos, now - lastTurnNanos);
     lastTurnNanos = now;
     for (; nextNanos <= now; nextNanos += intervalNanos) {
-      Client.Kind kind = Client.Kind.SHORT.get(rounds++ % Client.Kind.SHORT.size());
-      services.forEach(service -> open(service, kind));
-    }
-  }
-
-  private void open(Service service, Client.Kind kind) {
-    int number = rounds / CONNECTIONS_PER_CLIENT + random.nextInt(ACTIVE_CLIENTS);
-    var client = new Client(this, service, kind, service.clients().apply(number));
-    open.add(client);
-    client.connect();
-  }
-
-  void onClosed(Client client) {
-    open.remove(client);
-    if (client.kind == Client.Kind.KEEP_ALIVE && !isStopped()) {
-      // Not at once: a refused connection would be replaced without end.
-      loop.after(
-          Client.LONGEST_MILLIS * Loop.MILLISECOND,
-          () -> {
-            if (!isStopped()) {
-              open(client.service, client.kind);
-            }
-          });
+      openNext();
     }
   }
 
   private void expire() {
     long now = System.nanoTime();
-    List.copyOf(open).forEach(client -> client.expire(now));
-    loop.after(patience.toNanos() / 20, this::expire);
+    clients().forEach(client -> client.expire(now));
+    loop.after(Math.min(timeout.toNanos() / 20, MAX_EXPIRY_INTERVAL.toNanos()), this::expire);
   }
 }

@@ -5,11 +5,8 @@ import dev.sluice.bench.rig.Table;
 import dev.sluice.bench.rig.TunnelEnd;
 import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
-import dev.sluice.linux.NetworkNamespace;
-import dev.sluice.linux.process.RealTime;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.channels.ServerSocketChannel;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneId;
@@ -34,9 +31,9 @@ final class Matrix {
 
   private final Lab lab;
   private final List<Column> columns;
-  private final List<Load.Service> services = new ArrayList<>();
+  private final List<ColumnLoad.Service> services = new ArrayList<>();
   private final Loop loop;
-  private final Load load;
+  private final ColumnLoad load;
   private final Pair pair;
   private final List<String> findings = new ArrayList<>();
 
@@ -48,17 +45,13 @@ final class Matrix {
     this.lab = lab;
     this.columns = columns;
     var network = new Network(lab, families);
-    Host clients = network.host("clients");
-    loop = new Loop(() -> enter(clients));
-    DelayLine line = new DelayLine(network, clients, loop);
-    lab.onClose("the delay line", line::close);
-    lab.onClose("the clients and servers", loop::close);
-    load = new Load(loop, PATIENCE);
+    families.forEach(family -> network.hideOnServers(family, family.vip()));
+    loop = network.connectClients();
+    load = new ColumnLoad(loop, PATIENCE);
+    List<Integer> ports = columns.stream().map(Column::port).toList();
     for (Host server : network.servers) {
-      for (Column column : columns) {
-        int number = 1 + network.servers.indexOf(server);
-        Server.listen(loop, listener(server, column.port()), number, column == Column.PROXY);
-      }
+      int number = 1 + network.servers.indexOf(server);
+      new Server(loop, number).serve(Network.bind(server, ports, List.of()));
       if (columns.contains(Column.TUNNEL)) {
         TunnelEnd.at(server, run.root());
       }
@@ -66,29 +59,17 @@ final class Matrix {
     for (Family family : families) {
       for (Column column : columns) {
         var address = new InetSocketAddress(InetAddress.ofLiteral(family.vip()), column.port());
-        services.add(new Load.Service(column, address, family::client));
+        services.add(new ColumnLoad.Service(column, address, family::client));
       }
     }
-    pair = new Pair(network, run.launcher(), columns);
-  }
-
-  /** Clients are other machines, so a daemon that starts must not hold them up. */
-  private static void enter(Host clients) {
-    NetworkNamespace.enter(clients.namespaceFile());
-    boolean _ =
-        RealTime.isSafe()
-            ? RealTime.roundRobin(1) && RealTime.hastenPauses(1)
-            : RealTime.lowestNice();
-  }
-
-  private static ServerSocketChannel listener(Host server, int port) {
-    try {
-      return NetworkNamespace.in(
-          server.namespaceFile(),
-          () -> ServerSocketChannel.open().bind(new InetSocketAddress(port), 4096));
-    } catch (Exception e) {
-      throw new IllegalStateException(server + " cannot listen on port " + port, e);
-    }
+    pair =
+        columns.contains(Column.HAPROXY)
+            ? Pair.ofHaproxy(network)
+            : Pair.ofSluice(
+                network,
+                run.launcher(),
+                (key, weight) -> Configurations.sluice(families, columns, key, weight));
+    pair.start();
   }
 
   /** Prints the table, and returns what keeps it from being all zeros. */
@@ -164,12 +145,13 @@ final class Matrix {
             .formatted(row.title(), row.time(), column.title, failures.size()));
     for (Tally.Failure failure : failures.stream().limit(FAILURES_SHOWN).toList()) {
       text.append(
-          "%n  opened at %+d ms, %s at %+d ms: %s"
+          "%n  opened at %+d ms, %s at %+d ms: %s; %s"
               .formatted(
                   (failure.openedNanos() - row.nanos()) / Loop.MILLISECOND,
                   failure.outcome(),
                   (failure.failedNanos() - row.nanos()) / Loop.MILLISECOND,
-                  failure.detail()));
+                  failure.detail(),
+                  failure.connection()));
     }
     return text.toString();
   }

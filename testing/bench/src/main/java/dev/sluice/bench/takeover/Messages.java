@@ -6,8 +6,8 @@ import java.util.Arrays;
 
 /**
  * What clients and servers exchange. A request has the server's waiting time and a random number;
- * its answer has the server's number, the client as the server saw it, and the request itself. So a
- * client knows every byte that it must get.
+ * its answer has the server's number, the version of the PROXY header, the client as the server saw
+ * it, and the request itself. So a client knows every byte that it must get.
  */
 final class Messages {
   static final int REQUEST_BYTES = 200;
@@ -16,7 +16,7 @@ final class Messages {
   /** The port, and an address that begins at the same place in both families. */
   private static final int CLIENT_BYTES = 18;
 
-  private static final int CLIENT_AT = 1;
+  private static final int CLIENT_AT = 2;
   private static final int REQUEST_AT = CLIENT_AT + CLIENT_BYTES;
 
   private Messages() {}
@@ -48,8 +48,33 @@ final class Messages {
     return client(address.getPort(), address.getAddress().getAddress());
   }
 
-  static byte[] answer(int server, byte[] client, byte[] request) {
-    return ByteBuffer.allocate(ANSWER_BYTES).put((byte) server).put(client).put(request).array();
+  static byte[] answer(int server, ProxyHeader header, byte[] request) {
+    return ByteBuffer.allocate(ANSWER_BYTES)
+        .put((byte) server)
+        .put((byte) header.version())
+        .put(header.client())
+        .put(request)
+        .array();
+  }
+
+  /** Whether these bytes are a whole answer to the request, by any server for any client. */
+  static boolean isAnswerTo(byte[] answer, byte[] request) {
+    if (answer.length != ANSWER_BYTES) {
+      return false;
+    }
+    var header = new ProxyHeader(proxyVersionOf(answer), clientOf(answer));
+    return Arrays.equals(answer, answer(serverOf(answer), header, request));
+  }
+
+  /** Takes the first bytes out of a buffer that is being filled. */
+  static byte[] take(ByteBuffer received, int bytes) {
+    byte[] taken = new byte[bytes];
+    received.flip().get(taken).compact();
+    return taken;
+  }
+
+  static int proxyVersionOf(byte[] answer) {
+    return answer[1];
   }
 
   static int serverOf(byte[] answer) {

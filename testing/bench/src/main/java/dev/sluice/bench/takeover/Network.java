@@ -4,6 +4,14 @@ import dev.sluice.lab.Command;
 import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.Segment;
+import dev.sluice.linux.NetworkNamespace;
+import dev.sluice.linux.process.RealTime;
+import java.net.InetSocketAddress;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.NetworkChannel;
+import java.nio.channels.ServerSocketChannel;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 
 /**
@@ -16,6 +24,8 @@ import java.util.List;
  * </pre>
  */
 final class Network {
+  private static final int BACKLOG = 4096;
+
   final Lab lab;
   final List<Family> families;
   final Segment front;
@@ -74,7 +84,7 @@ final class Network {
   }
 
   private Host server(int number) {
-    Host host = joined("web" + number, 20 + number).hideVip(Family.IPV4.vip());
+    Host host = joined("web" + number, 20 + number);
     for (Family family : families) {
       ip(
           host,
@@ -86,10 +96,58 @@ final class Network {
           """
               .formatted(family.withLength(family.back + 0), family.gateway()));
     }
-    if (families.contains(Family.IPV6)) {
-      host.ip("addr", "add", Family.IPV6.vip(), "dev", "lo");
-    }
     return host;
+  }
+
+  /** Puts a VIP on the loopback of both servers, as direct routing and tunnels need. */
+  void hideOnServers(Family family, String vip) {
+    for (Host server : servers) {
+      if (family == Family.IPV4) {
+        server.hideVip(vip);
+      } else {
+        server.ip("addr", "add", vip, "dev", "lo");
+      }
+    }
+  }
+
+  /** Adds the clients' machine behind the router, and starts the thread of clients and servers. */
+  Loop connectClients() {
+    Host clients = host("clients");
+    var loop = new Loop(() -> enter(clients));
+    var line = new DelayLine(this, clients, loop);
+    lab.onClose("the delay line", line::close);
+    lab.onClose("the clients and servers", loop::close);
+    return loop;
+  }
+
+  /** Clients are other machines, so a daemon that starts must not hold them up. */
+  private static void enter(Host clients) {
+    NetworkNamespace.enter(clients.namespaceFile());
+    boolean _ =
+        RealTime.isSafe()
+            ? RealTime.roundRobin(1) && RealTime.hastenPauses(1)
+            : RealTime.lowestNice();
+  }
+
+  /** Opens a host's TCP listeners on all its addresses, and its UDP sockets. */
+  static List<NetworkChannel> bind(
+      Host host, Collection<Integer> tcpPorts, Collection<InetSocketAddress> udpAddresses) {
+    try {
+      return NetworkNamespace.in(
+          host.namespaceFile(),
+          () -> {
+            List<NetworkChannel> sockets = new ArrayList<>();
+            for (int port : tcpPorts) {
+              sockets.add(ServerSocketChannel.open().bind(new InetSocketAddress(port), BACKLOG));
+            }
+            for (InetSocketAddress address : udpAddresses) {
+              sockets.add(DatagramChannel.open().bind(address));
+            }
+            return sockets;
+          });
+    } catch (Exception e) {
+      throw new IllegalStateException(host + " cannot open its server's sockets", e);
+    }
   }
 
   /** Runs lines of ip(8). */

@@ -3,7 +3,9 @@ package dev.sluice.bench.takeover;
 import dev.sluice.bench.rig.Run;
 import dev.sluice.lab.Director;
 import dev.sluice.lab.Host;
+import dev.sluice.lab.Json;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabException;
 import dev.sluice.lab.LabProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -13,54 +15,76 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** The daemons of both directors, and what can happen to them. */
 final class Pair {
-  private static final Duration FREEZE = Duration.ofSeconds(2);
+  static final Duration FREEZE = Duration.ofSeconds(2);
 
   /** Answers cost the daemons time, which the measurement would see. */
   private static final Duration BETWEEN_QUESTIONS = Duration.ofMillis(500);
 
+  private static final String STATUS_WITHOUT_SERVICES = "{\"verb\":\"status\",\"name\":\"\"}";
+
+  /** What {@code sluice drain director --dry-run} sends. */
+  private static final String TRY_DRAIN = "{\"verb\":\"director\",\"director\":{\"dry_run\":true}}";
+
+  /** Writes sluice's file for a key, and for the weight that a reload changes. */
+  interface Configuration {
+    String text(Path key, int weight);
+  }
+
   final Director master;
   final Director backup;
   private final Network network;
-  private final List<Column> columns;
   private final Path folder;
 
-  /** sluice, or else keepalived with HAProxy. */
-  private final boolean sluice;
+  /** Null: the directors run keepalived with HAProxy. */
+  private final @Nullable Configuration sluice;
 
   private final Map<Director, LabProcess> proxies = new HashMap<>();
   private int weight = 1;
 
-  /** Starts both, and waits until the backup could take over. */
-  Pair(Network network, Path launcher, List<Column> columns) {
+  private Pair(Network network, Director master, Director backup, @Nullable Configuration sluice) {
     this.network = network;
-    this.columns = columns;
+    this.master = master;
+    this.backup = backup;
+    this.sluice = sluice;
     folder = network.lab.folder("pair");
-    sluice = !columns.contains(Column.HAPROXY);
+  }
+
+  /** Two directors with sluice, not started yet. */
+  static Pair ofSluice(Network network, Path launcher, Configuration configuration) {
     Host first = network.directors.getFirst();
-    Host second = network.directors.getLast();
-    if (sluice) {
-      first.exec(launcher.toString(), "sync-key", key().toString());
-      master = Director.sluice(first, launcher, configuration());
-      backup = Director.sluice(second, launcher, configuration());
-    } else {
-      master = Director.keepalived(first, Configurations.keepalived(network.families, 150));
-      backup = Director.keepalived(second, Configurations.keepalived(network.families, 140));
-    }
+    first.exec(launcher.toString(), "sync-key", key(network).toString());
+    String text = configuration.text(key(network), 1);
+    return new Pair(
+        network,
+        Director.sluice(first, launcher, text),
+        Director.sluice(network.directors.getLast(), launcher, text),
+        configuration);
+  }
+
+  /** Two directors with keepalived and HAProxy, not started yet. */
+  static Pair ofHaproxy(Network network) {
+    List<Host> hosts = network.directors;
+    return new Pair(
+        network,
+        Director.keepalived(hosts.getFirst(), Configurations.keepalived(network.families, 150)),
+        Director.keepalived(hosts.getLast(), Configurations.keepalived(network.families, 140)),
+        null);
+  }
+
+  private static Path key(Network network) {
+    return network.lab.folder("pair").resolve("sync.key");
+  }
+
+  /** Starts both, and waits until the backup could take over. */
+  void start() {
     boot(master);
     boot(backup);
     awaitReady();
-  }
-
-  private Path key() {
-    return folder.resolve("sync.key");
-  }
-
-  private String configuration() {
-    return Configurations.sluice(network.families, columns, key(), weight);
   }
 
   /** Lets it happen, and waits until the VIPs are where it leaves them. */
@@ -83,14 +107,8 @@ final class Pair {
         replaceMaster();
       }
       case BACKUP -> cutPower(backup);
-      case SWITCHOVER -> instances().forEach(name -> command(master, "switchover", name));
-      case RELOAD -> {
-        weight++;
-        for (Director director : List.of(backup, master)) {
-          director.configure(configuration());
-          command(director, "reload");
-        }
-      }
+      case SWITCHOVER -> switchOver();
+      case RELOAD -> reload();
     }
     if (event.returnTitle.isEmpty()) {
       awaitReady();
@@ -106,17 +124,50 @@ final class Pair {
       case CABLE -> network.plugCables(master.host());
       case STOP, KILL -> master.start();
       case BACKUP -> restorePower(backup);
-      case SWITCHOVER -> instances().forEach(name -> command(master, "switchover", name, "--back"));
+      case SWITCHOVER -> switchBack();
       case FREEZE, CRASH, UPGRADE, RELOAD -> {}
     }
     awaitReady();
   }
 
-  private Stream<String> instances() {
-    return network.families.stream().map(Family::word);
+  void switchOver() {
+    switchInstances(false);
   }
 
-  private static void command(Director director, String... words) {
+  void switchBack() {
+    switchInstances(true);
+  }
+
+  private void switchInstances(boolean back) {
+    for (Family family : network.families) {
+      request(
+          master,
+          """
+          {"verb":"switchover","switchover":{"instance":"%s","back":%s}}\
+          """
+              .formatted(family.word(), back),
+          "done");
+    }
+  }
+
+  /** Sends a command to the control socket, which spares the start of a JVM during the traffic. */
+  private static void request(Director director, String request, String expectedResult) {
+    Json answer = director.send(request);
+    if (!answer.get("result").text().equals(expectedResult)) {
+      throw new LabException("%s answered %s with %s".formatted(director, request, answer.text()));
+    }
+  }
+
+  /** Raises a server's weight on both directors. */
+  void reload() {
+    String text = Objects.requireNonNull(sluice).text(key(network), ++weight);
+    for (Director director : List.of(backup, master)) {
+      director.configure(text);
+      request(director, "{\"verb\":\"reload\"}", "in_force");
+    }
+  }
+
+  static void command(Director director, String... words) {
     String _ = director.verb(words).orThrow();
   }
 
@@ -141,7 +192,7 @@ final class Pair {
   }
 
   private void boot(Director director) {
-    if (!sluice) {
+    if (sluice == null) {
       Host host = director.host();
       int number = 11 + network.directors.indexOf(host);
       Path file = folder.resolve(host.name() + ".cfg");
@@ -159,8 +210,14 @@ final class Pair {
     director.start();
   }
 
-  private boolean holdsAll(Director director) {
-    return network.families.stream().allMatch(family -> director.holds(family.vip()));
+  /** Asks for the gateways, as a director that is also a server keeps the VIP on its loopback. */
+  boolean holdsAll(Director director) {
+    return network.families.stream().allMatch(family -> director.holds(family.gateway()));
+  }
+
+  /** Whether lb1 has the VIPs of all families, and lb2 has none. */
+  boolean hasOnlyFirstMaster() {
+    return holdsAll(master) && network.families.stream().noneMatch(f -> backup.holds(f.gateway()));
   }
 
   private void awaitReady() {
@@ -173,14 +230,24 @@ final class Pair {
   }
 
   /** The cheapest questions come first. A killed daemon leaves its addresses behind. */
-  private boolean isReady() {
-    if (!holdsAll(master) || network.families.stream().anyMatch(f -> backup.holds(f.vip()))) {
+  boolean isReady() {
+    if (!hasOnlyFirstMaster()) {
       return false;
     }
-    return !sluice
-        || (master.isInStep()
-            && backup.isInStep()
-            && network.families.stream().allMatch(f -> master.isMaster(f.word(), f.vip()))
-            && master.verb("drain", "director", "--dry-run").status() == 0);
+    return sluice == null
+        || (isInSyncAs(master, "MASTER")
+            && isInSyncAs(backup, "BACKUP")
+            && master.send(TRY_DRAIN).get("result").text().equals("possible"));
+  }
+
+  private static boolean isInSyncAs(Director director, String role) {
+    if (!director.process().alive()) {
+      throw new LabException("the daemon has ended: " + director.process().log());
+    }
+    Json status = director.send(STATUS_WITHOUT_SERVICES);
+    return status.get("peers").items().stream()
+            .anyMatch(peer -> peer.get("taking").get("state").text().equals("in_step"))
+        && status.get("vrrp").items().stream()
+            .allMatch(instance -> instance.get("state").text().equals(role));
   }
 }

@@ -5,121 +5,142 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.NetworkChannel;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
-import java.util.Arrays;
-import java.util.HexFormat;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A server's end of a connection. It judges nothing: whatever goes wrong, the client counts. */
+/** The program of a real server. It judges nothing: whatever goes wrong, the client counts. */
 final class Server {
-  /** A header of the PROXY protocol's version 2, up to its command PROXY. */
-  private static final byte[] PROXY = HexFormat.of().parseHex("0d0a0d0a000d0a515549540a21");
-
-  private static final int PROXY_FIXED_BYTES = 16;
-  private static final int TCP_OVER_IPV4 = 0x11;
+  private static final int BUFFER_BYTES = 2 * Messages.REQUEST_BYTES;
 
   private final Loop loop;
-  private final SocketChannel channel;
   private final int number;
-  private final ByteBuffer received = ByteBuffer.allocate(2 * Messages.REQUEST_BYTES);
+  private final Set<NetworkChannel> sockets = new HashSet<>();
+  private final ByteBuffer datagram = ByteBuffer.allocate(BUFFER_BYTES);
 
-  /** Null: the PROXY header is still to come. */
-  private byte @Nullable [] client;
-
-  private Server(Loop loop, SocketChannel channel, int number, boolean proxied) throws IOException {
+  /** A server that puts this number into its answers; it has no sockets yet. */
+  Server(Loop loop, int number) {
     this.loop = loop;
-    this.channel = channel;
     this.number = number;
-    client = proxied ? null : Messages.client((InetSocketAddress) channel.getRemoteAddress());
   }
 
-  /** Serves the connections of a bound channel as the server with this number. */
-  static void listen(Loop loop, ServerSocketChannel listener, int number, boolean proxied) {
-    loop.execute(() -> {
-      try {
-        listener.configureBlocking(false);
-        loop.watch(listener, SelectionKey.OP_ACCEPT, () -> accept(loop, listener, number, proxied));
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
+  /** Serves bound TCP listeners and UDP sockets. */
+  void serve(List<? extends NetworkChannel> bound) {
+    loop.execute(() -> bound.forEach(this::watch));
+  }
+
+  /**
+   * Closes all sockets.
+   *
+   * @param abort whether the kernel also forgets the connections, as after a power cut
+   */
+  void kill(boolean abort) {
+    loop.execute(() -> List.copyOf(sockets).forEach(socket -> close(socket, abort)));
+  }
+
+  private void watch(NetworkChannel socket) {
+    sockets.add(socket);
+    try {
+      switch (socket) {
+        case ServerSocketChannel tcp ->
+            loop.watch(tcp.configureBlocking(false), SelectionKey.OP_ACCEPT, () -> accept(tcp));
+        case DatagramChannel udp ->
+            loop.watch(udp.configureBlocking(false), SelectionKey.OP_READ, () -> receive(udp));
+        default -> throw new IllegalArgumentException("not a server's socket: " + socket);
       }
-    });
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
-  private static void accept(Loop loop, ServerSocketChannel listener, int number, boolean proxied) {
+  private void accept(ServerSocketChannel listener) {
     try {
       for (SocketChannel next = listener.accept(); next != null; next = listener.accept()) {
+        sockets.add(next);
         next.configureBlocking(false);
         next.setOption(StandardSocketOptions.TCP_NODELAY, true);
-        loop.watch(next, SelectionKey.OP_READ, new Server(loop, next, number, proxied)::read);
+        loop.watch(next, SelectionKey.OP_READ, new Accepted(next)::read);
       }
     } catch (IOException e) {
       throw new UncheckedIOException("a server cannot accept connections", e);
     }
   }
 
-  private void read() {
+  /** Answers one datagram. One that is no request, such as a health check's, gets one byte. */
+  private void receive(DatagramChannel socket) {
     try {
-      if (channel.read(received) <= 0) {
-        close();
-        return;
+      if (socket.receive(datagram.clear()) instanceof InetSocketAddress peer) {
+        ProxyHeader header = ProxyHeader.take(datagram, peer);
+        byte[] answer =
+            header == null || datagram.position() != Messages.REQUEST_BYTES
+                ? new byte[1]
+                : Messages.answer(number, header, Messages.take(datagram, Messages.REQUEST_BYTES));
+        int _ = socket.send(ByteBuffer.wrap(answer), peer);
       }
     } catch (IOException _) {
-      close();
-      return;
-    }
-    if (client == null) {
-      client = readProxyHeader();
-    }
-    byte[] from = client;
-    if (from != null && received.position() >= Messages.REQUEST_BYTES) {
-      byte[] request = take(Messages.REQUEST_BYTES);
-      loop.after(Messages.waitMillis(request) * Loop.MILLISECOND, () -> answer(from, request));
+      // The answer cannot be sent, as from an address that the machine has just lost.
     }
   }
 
-  /** The client that it names; null while it is incomplete. Without a header there is no client. */
-  private byte @Nullable [] readProxyHeader() {
-    if (received.position() < PROXY_FIXED_BYTES) {
-      return null;
-    }
-    if (!Arrays.equals(received.array(), 0, PROXY.length, PROXY, 0, PROXY.length)) {
-      return Messages.client(0, new byte[0]);
-    }
-    int length = PROXY_FIXED_BYTES + received.getChar(PROXY_FIXED_BYTES - 2);
-    if (received.position() < length) {
-      return null;
-    }
-    byte[] header = take(length);
-    int addressBytes = header[PROXY.length] == TCP_OVER_IPV4 ? 4 : 16;
-    return Messages.client(
-        ByteBuffer.wrap(header).getChar(PROXY_FIXED_BYTES + 2 * addressBytes),
-        Arrays.copyOfRange(header, PROXY_FIXED_BYTES, PROXY_FIXED_BYTES + addressBytes));
-  }
-
-  private byte[] take(int bytes) {
-    byte[] taken = new byte[bytes];
-    received.flip().get(taken).compact();
-    return taken;
-  }
-
-  private void answer(byte[] from, byte[] request) {
-    try {
-      int sent = channel.write(ByteBuffer.wrap(Messages.answer(number, from, request)));
-      if (sent < Messages.ANSWER_BYTES || Messages.isLast(request)) {
-        close();
+  private void close(NetworkChannel socket, boolean abort) {
+    sockets.remove(socket);
+    try (socket) {
+      if (abort && socket instanceof SocketChannel) {
+        socket.setOption(StandardSocketOptions.SO_LINGER, 0);
       }
-    } catch (IOException _) {
-      close();
-    }
-  }
-
-  private void close() {
-    try {
-      channel.close();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /** The server's end of a TCP connection. */
+  private final class Accepted {
+    private final SocketChannel channel;
+    private final InetSocketAddress peer;
+    private final ByteBuffer received = ByteBuffer.allocate(BUFFER_BYTES);
+    private @Nullable ProxyHeader header;
+
+    Accepted(SocketChannel channel) throws IOException {
+      this.channel = channel;
+      peer = (InetSocketAddress) channel.getRemoteAddress();
+    }
+
+    void read() {
+      try {
+        if (channel.read(received) <= 0) {
+          close(channel, false);
+          return;
+        }
+      } catch (IOException _) {
+        close(channel, false);
+        return;
+      }
+      if (header == null) {
+        header = ProxyHeader.take(received, peer);
+      }
+      if (header != null && received.position() >= Messages.REQUEST_BYTES) {
+        byte[] request = Messages.take(received, Messages.REQUEST_BYTES);
+        byte[] answer = Messages.answer(number, header, request);
+        loop.after(
+            Messages.waitMillis(request) * Loop.MILLISECOND,
+            () -> send(answer, Messages.isLast(request)));
+      }
+    }
+
+    private void send(byte[] answer, boolean last) {
+      try {
+        if (channel.write(ByteBuffer.wrap(answer)) < answer.length || last) {
+          close(channel, false);
+        }
+      } catch (IOException _) {
+        close(channel, false);
+      }
     }
   }
 }

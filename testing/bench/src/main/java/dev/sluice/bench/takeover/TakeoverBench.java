@@ -49,7 +49,7 @@ public final class TakeoverBench {
   }
 
   /** Exits with status 2 at a word of {@code --only} that would select nothing. */
-  private static void demandKnown(Run run, List<String> words) {
+  static void demandKnown(Run run, List<String> words) {
     for (String word : run.only()) {
       if (!words.contains(word)) {
         refuse("--only knows no '" + word + "' here: " + String.join(", ", words));
@@ -57,7 +57,7 @@ public final class TakeoverBench {
     }
   }
 
-  private static void refuse(String why) {
+  static void refuse(String why) {
     System.err.println("bench: " + why);
     System.exit(2);
   }
@@ -77,7 +77,7 @@ public final class TakeoverBench {
     run.text(
         "Failed requests (slower than 1 s). %d new connections a second for each column, over %s;"
             + " %d ms of round trip.",
-        Load.RATE,
+        ColumnLoad.RATE,
         String.join(" and ", families.stream().map(Family::word).toList()),
         DelayLine.ROUND_TRIP_MILLIS);
     List<String> findings = new ArrayList<>(table(METHODS, ALL_EVENTS));

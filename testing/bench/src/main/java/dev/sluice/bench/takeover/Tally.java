@@ -1,13 +1,13 @@
 package dev.sluice.bench.takeover;
 
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
- * The requests that began during one row of the matrix. It is complete when each of them has been
- * answered or has failed; until then only the {@link Loop} may touch it.
+ * The requests that began during one event. It is complete when each of them has been answered or
+ * has failed; until then only the {@link Loop} may touch it.
  */
 final class Tally {
   private static final long SLOW_NANOS = 1000 * Loop.MILLISECOND;
@@ -17,13 +17,50 @@ final class Tally {
     REFUSED,
     RESET,
     TIMED_OUT,
-    WRONG_ANSWER
+    WRONG_ANSWER,
+    /** A persistent client, a UDP flow or a transfer of FTP has changed its server. */
+    OTHER_SERVER
   }
 
-  /** A failed request; the times are those of {@link System#nanoTime}. */
-  record Failure(Outcome outcome, String detail, long openedNanos, long failedNanos) {}
+  /**
+   * A failed request; the times are those of {@link System#nanoTime}.
+   *
+   * @param server the one that had answered this client before; 0: none had
+   * @param openedNanos when it connected; after a change of server, when the client first came
+   * @param sinceNanos when the request began; after a change of server, the request before it
+   * @param repeatedSyn whether the connection was established only after a repeated SYN
+   */
+  record Failure(
+      Outcome outcome,
+      String detail,
+      Connection connection,
+      int server,
+      long openedNanos,
+      long sinceNanos,
+      boolean repeatedSyn,
+      long failedNanos) {
+    /** A failure at this moment. */
+    Failure(
+        Outcome outcome,
+        String detail,
+        Connection connection,
+        int server,
+        long openedNanos,
+        long sinceNanos,
+        boolean repeatedSyn) {
+      this(
+          outcome,
+          detail,
+          connection,
+          server,
+          openedNanos,
+          sinceNanos,
+          repeatedSyn,
+          System.nanoTime());
+    }
+  }
 
-  /** The requests of one column. */
+  /** The requests of one target. */
   static final class Cell {
     final List<Failure> failures = new ArrayList<>();
     int begun;
@@ -44,17 +81,24 @@ final class Tally {
     }
   }
 
-  private final Map<Column, Cell> cells = new EnumMap<>(Column.class);
+  private final Map<Target, Cell> cells = new HashMap<>();
 
   /** The longest time for which the clients themselves stood still. */
   long longestPauseNanos;
 
-  Cell cell(Column column) {
-    return cells.computeIfAbsent(column, _ -> new Cell());
+  Cell cell(Target target) {
+    return cells.computeIfAbsent(target, _ -> new Cell());
   }
 
   boolean isComplete() {
     return cells.values().stream().allMatch(c -> c.begun == c.answered + c.failures.size());
+  }
+
+  /** Returns the failures so far, and forgets them. */
+  List<Failure> takeFailures() {
+    List<Failure> all = cells.values().stream().flatMap(cell -> cell.failures.stream()).toList();
+    cells.values().forEach(cell -> cell.failures.clear());
+    return all;
   }
 
   int requests() {

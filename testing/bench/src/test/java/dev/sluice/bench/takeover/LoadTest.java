@@ -31,7 +31,7 @@ class LoadTest {
 
   @Test
   void aWorkingServerFailsNothing() throws IOException {
-    Tally.Cell cell = ask(Column.PERSISTENCE, serve(1, false), Lab.PATIENCE);
+    Tally.Cell cell = ask(Column.PERSISTENCE, serve(1), Lab.PATIENCE);
     assertThat(cell.failures).isEmpty();
     assertThat(cell.answered).isGreaterThanOrEqualTo(REQUESTS);
   }
@@ -72,14 +72,16 @@ class LoadTest {
 
   @Test
   void aMissingProxyHeaderIsAWrongAnswer() throws IOException {
-    assertAllFail(ask(Column.PROXY, serve(1, true), Lab.PATIENCE), Outcome.WRONG_ANSWER);
+    assertAllFail(ask(Column.PROXY, serve(1), Lab.PATIENCE), Outcome.WRONG_ANSWER);
   }
 
   @Test
-  void aPersistentClientAtAnotherServerIsAWrongAnswer() throws IOException {
-    var load = new Load(loop, Lab.PATIENCE);
-    assertThat(ask(load, Column.PERSISTENCE, serve(1, false)).failures).isEmpty();
-    assertAllFail(ask(load, Column.PERSISTENCE, serve(2, false)), Outcome.WRONG_ANSWER);
+  void aPersistentClientAtAnotherServerFails() throws IOException {
+    var load = new ColumnLoad(loop, Lab.PATIENCE);
+    assertThat(ask(load, Column.PERSISTENCE, serve(1)).failures).isEmpty();
+    assertThat(ask(load, Column.PERSISTENCE, serve(2)).failures)
+        .extracting(Tally.Failure::outcome)
+        .containsExactly(Outcome.OTHER_SERVER);
   }
 
   @Test
@@ -106,18 +108,18 @@ class LoadTest {
     return ServerSocketChannel.open().bind(ANY_PORT, 4096);
   }
 
-  private InetSocketAddress serve(int number, boolean proxied) throws IOException {
+  private InetSocketAddress serve(int number) throws IOException {
     ServerSocketChannel listener = listener();
-    Server.listen(loop, listener, number, proxied);
+    new Server(loop, number).serve(List.of(listener));
     return (InetSocketAddress) listener.getLocalAddress();
   }
 
   private Tally.Cell ask(Column column, InetSocketAddress server, Duration patience) {
-    return ask(new Load(loop, patience), column, server);
+    return ask(new ColumnLoad(loop, patience), column, server);
   }
 
-  private Tally.Cell ask(Load load, Column column, InetSocketAddress server) {
-    var service = new Load.Service(column, server, _ -> LOOPBACK);
+  private Tally.Cell ask(ColumnLoad load, Column column, InetSocketAddress server) {
+    var service = new ColumnLoad.Service(column, server, _ -> LOOPBACK);
     Tally tally = loop.call(() -> load.start(List.of(service)));
     Await.until("requests", Lab.PATIENCE, () -> loop.call(tally::requests) >= REQUESTS);
     loop.execute(load::stop);

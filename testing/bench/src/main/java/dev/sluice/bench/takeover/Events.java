@@ -1,0 +1,232 @@
+package dev.sluice.bench.takeover;
+
+import dev.sluice.bench.rig.Run;
+import dev.sluice.bench.takeover.Series.Action;
+import dev.sluice.bench.takeover.Series.Step;
+import dev.sluice.bench.takeover.Timeline.Condition;
+import dev.sluice.lab.Await;
+import dev.sluice.lab.Director;
+import dev.sluice.lab.Json;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+
+/** Applies the events of the pairwise test to a pair, and notes them in the {@link Timeline}. */
+final class Events {
+  private static final Duration DEADLINE = Duration.ofSeconds(40);
+  private static final Duration SERVER_RESTART = Duration.ofMillis(1500);
+
+  /** A status costs the daemons time, which the clients might notice. */
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
+  /** Handshakes are hit harder, as many faults need one that is slow. */
+  private static final String LOSS =
+      """
+      add table inet loss
+      add chain inet loss through { type filter hook forward priority 0; }
+      add rule inet loss through numgen random mod 100 < 1 drop
+      add rule inet loss through tcp flags & (syn | ack) == syn | ack numgen random mod 100 < 15 drop
+      """;
+
+  private final Network network;
+  private final Pair pair;
+  private final ServerFarm servers;
+  private final Timeline timeline;
+
+  /** The event that the next return takes back. */
+  private Action absence = Action.COLD_START;
+
+  Events(Network network, Pair pair, ServerFarm servers, Timeline timeline) {
+    this.network = network;
+    this.pair = pair;
+    this.servers = servers;
+    this.timeline = timeline;
+  }
+
+  /** Starts both directors, for a piece that begins in the middle of a series. */
+  void startBoth() {
+    pair.master.start();
+    pair.backup.start();
+    awaitReady();
+  }
+
+  void beginLoss() {
+    timeline.begin(Condition.PACKET_LOSS, 0, System.nanoTime());
+    network.router.exec("nft", LOSS);
+  }
+
+  void endLoss() {
+    network.router.exec("nft", "delete table inet loss");
+    timeline.end(Condition.PACKET_LOSS);
+  }
+
+  /** Lets it happen, and waits until the VIPs are where it leaves them. */
+  void apply(Step step) {
+    int subject = step.subject();
+    Director director = subject == 1 ? pair.master : pair.backup;
+    String server = ClusterFile.serverName(subject);
+    switch (step.action()) {
+      case COLD_START -> {
+        director.start();
+        await("lb1 to take the VIPs", () -> pair.holdsAll(director));
+      }
+      case POWER_CUT, KILL, STOP -> end(director, step);
+      case RETURN -> restore(director, subject);
+      case FREEZE, PAUSE -> suspend(director, step);
+      case SWITCHOVER -> {
+        begin(Condition.VIPS_MOVE);
+        pair.switchOver();
+        timeline.end(Condition.VIPS_MOVE);
+      }
+      case SWITCHOVER_BACK -> {
+        begin(Condition.VIPS_MOVE);
+        pair.switchBack();
+        timeline.end(Condition.VIPS_MOVE);
+        awaitReady();
+      }
+      case RELOAD -> {
+        pair.reload();
+        awaitReady();
+      }
+      case DRAIN -> {
+        begin(Condition.SERVER_DRAINED);
+        Pair.command(pair.master, "drain", "real", server);
+      }
+      case UNDRAIN -> {
+        Pair.command(pair.master, "undrain", "real", server);
+        awaitReady();
+      }
+      case SERVER_RESTART -> restartServers(subject);
+    }
+  }
+
+  private void end(Director director, Step step) {
+    absence = step.action();
+    boolean master = director.equals(pair.master);
+    if (master) {
+      begin(Condition.VIPS_MOVE);
+    }
+    if (absence != Action.STOP) {
+      begin(Condition.DIRECTOR_CUT_OFF);
+    }
+    if (absence == Action.POWER_CUT) {
+      int local = ServerFarm.idOf(step.subject(), true);
+      timeline.begin(Condition.SERVER_DOWN, local, System.nanoTime());
+      network.isolate(director.host());
+      servers.kill(local, true);
+      director.process().signal("TERM");
+    } else if (absence == Action.KILL) {
+      director.process().kill();
+    } else {
+      director.process().signal("TERM");
+    }
+    if (master) {
+      await("lb2 to take over", () -> pair.holdsAll(pair.backup));
+      timeline.end(Condition.VIPS_MOVE);
+    }
+    // Nobody hears the stop after a power cut, which removes the addresses and the plane.
+    await("the daemon to end", () -> !director.process().alive());
+  }
+
+  private void restore(Director director, int subject) {
+    if (absence == Action.POWER_CUT) {
+      network.readmit(director.host());
+      servers.start(ServerFarm.idOf(subject, true));
+    }
+    director.start();
+    if (director.equals(pair.master)) {
+      awaitPreemption();
+    }
+    awaitReady();
+  }
+
+  /** Watches lb2, as a killed daemon leaves its addresses on lb1. */
+  private void awaitPreemption() {
+    long[] lastUnmoved = {System.nanoTime()};
+    await(
+        "lb1 to preempt",
+        () -> {
+          long now = System.nanoTime();
+          boolean unmoved = pair.holdsAll(pair.backup);
+          if (unmoved) {
+            lastUnmoved[0] = now;
+          }
+          return !unmoved;
+        });
+    timeline.begin(Condition.VIPS_MOVE, 0, lastUnmoved[0]);
+    awaitOnlyMaster();
+  }
+
+  private void awaitOnlyMaster() {
+    await("lb1 to be the only master", pair::hasOnlyFirstMaster);
+    timeline.end(Condition.VIPS_MOVE, Condition.TWO_MASTERS);
+  }
+
+  /** Stops the daemon for a moment; in a pause, its machine is also silent. */
+  private void suspend(Director director, Step step) {
+    boolean machine = step.action() == Action.PAUSE;
+    if (director.equals(pair.master)) {
+      begin(Condition.VIPS_MOVE);
+      begin(Condition.TWO_MASTERS);
+    }
+    if (machine) {
+      begin(Condition.DIRECTOR_CUT_OFF);
+      int local = ServerFarm.idOf(step.subject(), true);
+      timeline.begin(Condition.SERVER_DOWN, local, System.nanoTime());
+      network.isolate(director.host());
+    }
+    director.process().signal("STOP");
+    Run.pass(Pair.FREEZE);
+    if (machine) {
+      network.readmit(director.host());
+    }
+    director.process().signal("CONT");
+    awaitOnlyMaster();
+    awaitReady();
+  }
+
+  /** Restarts the first or second server of all services, wherever it runs. */
+  private void restartServers(int number) {
+    List<Integer> ids = List.of(ServerFarm.idOf(number, false), ServerFarm.idOf(number, true));
+    for (int id : ids) {
+      timeline.begin(Condition.SERVER_DOWN, id, System.nanoTime());
+      servers.kill(id, false);
+    }
+    Run.pass(SERVER_RESTART);
+    ids.forEach(servers::start);
+    awaitReady();
+  }
+
+  private void begin(Condition condition) {
+    timeline.begin(condition, 0, System.nanoTime());
+  }
+
+  /** Waits until lb1 is master, lb2 could take over, and both use all servers. */
+  private void awaitReady() {
+    await(
+        "lb1 to be the only master, with a backup in sync and all servers up",
+        () -> {
+          Run.pass(POLL_INTERVAL);
+          return pair.isReady() && usesAllServers(pair.backup) && usesAllServers(pair.master);
+        });
+    timeline.end(Condition.DIRECTOR_CUT_OFF, Condition.SERVER_DOWN, Condition.SERVER_DRAINED);
+  }
+
+  private static boolean usesAllServers(Director director) {
+    List<Json> reals =
+        director.ask("status").get("services").items().stream()
+            .flatMap(service -> service.get("reals").items().stream())
+            .toList();
+    return !reals.isEmpty() && reals.stream().allMatch(Events::isInUse);
+  }
+
+  private static boolean isInUse(Json real) {
+    return real.get("state").text().equals("up")
+        && !real.get("paused").present()
+        && !real.get("drain").present();
+  }
+
+  private void await(String what, BooleanSupplier condition) {
+    Duration _ = Await.until(what, DEADLINE, condition);
+  }
+}

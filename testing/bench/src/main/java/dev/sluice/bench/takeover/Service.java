@@ -1,0 +1,110 @@
+package dev.sluice.bench.takeover;
+
+import dev.sluice.bench.takeover.Features.Persistence;
+import dev.sluice.bench.takeover.Features.Placement;
+import dev.sluice.bench.takeover.Features.Protocol;
+import dev.sluice.bench.takeover.Features.ServiceKind;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A service of the pairwise test. Its number decides its ports, so no two services share a port of
+ * a server, except port 21 of FTP.
+ */
+record Service(int number, Features features, String vip) implements Target {
+  static final int FTP_PORT = 21;
+
+  /** Numbers the services. Those of different kinds share a VIP, which has at most one of each. */
+  static List<Service> of(List<Features> combinations) {
+    List<Service> services = new ArrayList<>();
+    for (Features features : combinations) {
+      Family family = features.family();
+      long earlier =
+          services.stream()
+              .map(Service::features)
+              .filter(other -> other.family() == family && other.kind() == features.kind())
+              .count();
+      String vip = earlier == 0 ? family.vip() : family.front + (100 + earlier);
+      services.add(new Service(services.size() + 1, features, vip));
+    }
+    return services;
+  }
+
+  /** The ports that clients use; with FTP, those of the data connections. */
+  List<Integer> ports() {
+    int first =
+        2 * number
+            + switch (features.kind()) {
+              case ONE_PORT -> 100;
+              case FIREWALL_MARK -> 300;
+              // From 1024 up, the FTP service of the same VIP would take them.
+              case ALL_PORTS -> 500;
+              case FTP -> 2000;
+            };
+    return features.kind() == ServiceKind.ONE_PORT ? List.of(first) : List.of(first, first + 1);
+  }
+
+  /** The ports at which a client begins. */
+  List<Integer> entryPorts() {
+    return isFtp() ? List.of(FTP_PORT) : ports();
+  }
+
+  List<Integer> allPorts() {
+    return Stream.concat(entryPorts().stream(), ports().stream()).distinct().toList();
+  }
+
+  InetSocketAddress address(int port) {
+    return new InetSocketAddress(InetAddress.ofLiteral(vip), port);
+  }
+
+  /** The address of its first or second server. */
+  String server(int number) {
+    Family family = features.family();
+    String network = features.method().usesBackNetwork ? family.back : family.front;
+    return network + ((isOnDirectors() ? 10 : 20) + number);
+  }
+
+  boolean isOnDirectors() {
+    return features.placement() == Placement.SERVERS_ON_DIRECTORS;
+  }
+
+  boolean isFtp() {
+    return features.kind() == ServiceKind.FTP;
+  }
+
+  boolean isUdp() {
+    return features.protocol() == Protocol.UDP;
+  }
+
+  @Override
+  public boolean showsClient() {
+    return !features.method().isFullNat() || proxyVersion() > 0;
+  }
+
+  @Override
+  public boolean isPersistent() {
+    return features.persistence() == Persistence.PERSISTENT;
+  }
+
+  @Override
+  public int proxyVersion() {
+    return switch (features.proxyProtocol()) {
+      case NO_PROXY_HEADER -> 0;
+      case PROXY_V1 -> 1;
+      case PROXY_V2 -> 2;
+    };
+  }
+
+  /** Its name in the configuration. */
+  String name() {
+    return "service" + number;
+  }
+
+  @Override
+  public String toString() {
+    return name() + " (" + features + ")";
+  }
+}
