@@ -183,7 +183,7 @@ struct service {
 	__u8 client_prefix; /* IPv6 clients that agree in so many bits are one */
 	__u8 unshared;	    /* its new connections get no record, as sync skips them */
 	__u8 ftp;	    /* a drained server keeps the clients that are logged in: stages/persist.h */
-	__u8 spare3;
+	__u8 elsewhere;	    /* another director serves it, as of the last copy: stages/migrate_port.h */
 	__u32 mark; /* a service by firewall mark; 0: by address */
 	__u32 half_open; /* programs, with SERVICE_PROXIED: SYNs less completed handshakes; begins again at 0 */
 	__u32 own_time[3]; /* jiffies: established, after a FIN, UDP; SERVICE_OWN_TIMES */

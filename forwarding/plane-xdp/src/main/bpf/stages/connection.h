@@ -134,6 +134,16 @@ static __always_inline int is_stale_handshake(struct opening *o, struct conn *c,
 }
 
 /*
+ * The client may have used its port again at the director whose connections are awaited, and got another server or
+ * local port. Its segments would renew the closed entry, which would then look newer than that director's copy.
+ */
+static __always_inline int is_stale_end(struct opening *o, struct conn *c, __u32 meta)
+{
+	return (state_of(meta) == ST_TIME_WAIT || state_of(meta) == ST_CLOSE) && o->event != EV_SYN &&
+	       (__s32)(o->flow.now - READ(c->seen)) > (__s32)config.settle && is_migrating();
+}
+
+/*
  * A client's packet of a usable entry, whose server stays; 0: it is to be dropped, and nothing has changed. The
  * caller calls promote() if o->ripe is set.
  */
@@ -141,7 +151,7 @@ static __always_inline int follow_request(struct opening *o, enum table table, s
 					  struct real *real)
 {
 	o->side = client_side(real);
-	if (table == EMBRYONIC && is_stale_handshake(o, c, meta))
+	if ((table == EMBRYONIC && is_stale_handshake(o, c, meta)) || is_stale_end(o, c, meta))
 		return 0;
 	o->ripe = table == EMBRYONIC && is_young(next_state_of(c, o->side, state_of(meta), o->event));
 	if (!o->ripe)

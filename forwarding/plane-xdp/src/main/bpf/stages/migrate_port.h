@@ -45,7 +45,17 @@ enum port_outcome {
 
 #define PORTS_AT_ONCE 48
 
-/* The other director may have evicted a handshake, a closing connection or a UDP flow, and given its port out again. */
+static __always_inline int is_served_elsewhere(struct conn *c)
+{
+	struct service *service = AT(services, READ(c->key) >> SERVICE_SHIFT);
+
+	return service && READ(service->elsewhere);
+}
+
+/*
+ * The other director may have evicted a handshake, a closing connection or a UDP flow, and given its port out again.
+ * If it serves the holder's service, it may also have seen the end of an established connection that we have missed.
+ */
 static __always_inline int gives_port_up(struct conn *holder, struct flow *f)
 {
 	__u32 state = state_of(READ(holder->meta));
@@ -53,7 +63,7 @@ static __always_inline int gives_port_up(struct conn *holder, struct flow *f)
 
 	if (is_half_open(state))
 		return older >= 0;
-	return is_over(state) || (!is_active(state) && older > (__s32)config.settle);
+	return is_over(state) || (older > (__s32)config.settle && (!is_active(state) || is_served_elsewhere(holder)));
 }
 
 /*
@@ -87,6 +97,8 @@ __noinline int lock_unused_port(struct flow *f, __u32 place, __u32 port, __u32 s
 	} else if (lock_port(at, key, f->key)) {
 		if (held)
 			write_given(h.given, 0, 0, 0);
+		if (held && is_established(state_of(READ(h.conn->meta)))) /* no drain is to wait for it */
+			delete_conn(h.conn, key);
 		outcome = OUTCOME_ENTERED;
 	}
 	if (lock)

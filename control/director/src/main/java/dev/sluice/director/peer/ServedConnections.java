@@ -96,6 +96,6 @@ public final class ServedConnections implements ConnectionStore {
 
   @Override
   public Entered enter(List<SharedConnection> connections) {
-    return of.enter(connections);
+    return of.enter(connections, elsewhere);
   }
 }

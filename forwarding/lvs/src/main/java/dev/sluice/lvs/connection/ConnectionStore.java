@@ -103,6 +103,14 @@ public interface ConnectionStore {
   Entered enter(List<SharedConnection> connections);
 
   /**
+   * The same if other directors serve these services. An entry of theirs may have ended unseen, so
+   * it gives its local port up to a newer connection.
+   */
+  default Entered enter(List<SharedConnection> connections, Set<VirtualServer.Key> elsewhere) {
+    return enter(connections);
+  }
+
+  /**
    * Keeps the TCP handshakes whose last packet is between these ages for as long as established
    * connections, as the director that could say how they went is gone. They count as inactive until
    * a packet shows that they live. On the thread of {@link #enter}.

@@ -457,6 +457,67 @@ class RecordsTest {
     });
   }
 
+  /**
+   * A director that was cut off has missed the end of a connection, and the peer reuses its port.
+   */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aStaleEntryGivesItsLocalPortToThePeerThatServes(boolean servedByPeer) {
+    run(r -> {
+      List<Real> one = List.of(server(11, ForwardingMethod.FULLNAT, ClientAddress.HIDDEN));
+      r.apply(table("rr", Persistence.NONE, Features.NONE, one));
+      PortRig.startAtFirstPort(r.backup.plane);
+      PortRig.startAtFirstPort(r.master.plane);
+      int port = open(r, r.backup, 1).syn().port();
+      byte[] _ = r.forward(r.backup, r.request(1, ACK, 501));
+      r.master.plane.setClock(1010);
+      r.backup.plane.setClock(1010);
+      assertThat(open(r, r.master, 2).syn().port()).isEqualTo(port);
+      byte[] _ = r.forward(r.master, r.request(2, ACK, 501));
+      assertThat(r.records()).hasSize(1);
+      ConnectionStore store = r.master.plane.connectionStore();
+      long _ = store.look();
+
+      var _ =
+          r.backup
+              .plane
+              .connectionStore()
+              .enter(store.changed(0, 0).connections(), servedByPeer ? Set.of(key()) : Set.of());
+
+      assertThat(states(r.backup)).containsExactly("ESTABLISHED");
+      Segment data = r.request(servedByPeer ? 2 : 1, ACK, 501, DATA);
+      assertThat(Segment.of(r.forward(r.backup, data)).port()).isEqualTo(port);
+    });
+  }
+
+  /** The master was frozen. Meanwhile the client has used its port again, at another server. */
+  @Test
+  void aClosedEntryDoesNotTakeTheSegmentsOfAnAwaitedConnection() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.NAT));
+      Opened _ = open(r, r.backup, 9);
+      Segment first = open(r, r.backup, 1).syn();
+      byte[] _ = r.forward(r.backup, r.request(1, ACK, 501));
+      byte[] _ = r.forward(r.backup, r.request(1, FIN | ACK, 501));
+      byte[] _ = r.forward(r.backup, first.answer(501, first.sequence() + 2, FIN | ACK));
+      r.master.plane.setClock(1001);
+      Segment second = open(r, r.master, 1).syn();
+      assertThat(second.to()).isNotEqualTo(first.to());
+      Segment data = r.request(1, ACK, 501, DATA);
+      byte[] _ = r.forward(r.master, data);
+      assertThat(r.records()).hasSize(1);
+
+      r.master.plane.setClock(1003);
+      r.backup.plane.setClock(1003);
+      r.backup.plane.awaitConnections(true);
+      assertThat(r.send(r.backup, data).dropped(hook)).isTrue();
+      ConnectionStore store = r.master.plane.connectionStore();
+      long _ = store.look();
+      var _ = r.backup.plane.connectionStore().enter(store.changed(0, 0).connections());
+      assertThat(Segment.of(r.forward(r.backup, data)).to()).isEqualTo(second.to());
+    });
+  }
+
   /** During a handover, scans send handshakes, too, and may overtake their records. */
   @ParameterizedTest
   @EnumSource(names = {"NAT", "FULLNAT"})

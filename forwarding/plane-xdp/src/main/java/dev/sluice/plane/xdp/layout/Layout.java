@@ -434,6 +434,7 @@ public final class Layout {
     public static final int CLIENT_PREFIX = 148; // __u8
     public static final int UNSHARED = 149; // __u8
     public static final int FTP = 150; // __u8
+    public static final int ELSEWHERE = 151; // __u8
     public static final int MARK = 152; // __u32
     public static final int HALF_OPEN = 156; // __u32
     public static final int OWN_TIME = 160; // __u32[3]

@@ -88,6 +88,11 @@ public final class SharedConnections implements ConnectionStore {
   private final BitSet elsewhereNumbers = new BitSet();
   private TableReader.@Nullable Names elsewhereOf;
 
+  /** The services that the programs know to be served by peers; on the plane's thread. */
+  private Set<VirtualServer.Key> markedElsewhere = Set.of();
+
+  private TableReader.@Nullable Names markedWith;
+
   /** Gets the keys of a peer's entries, once they are written, and whether any is half open. */
   public interface CopyListener {
     void copied(long[] keys, boolean halfOpen);
@@ -179,7 +184,7 @@ public final class SharedConnections implements ConnectionStore {
       Set<VirtualServer.Key> byTable = marks.mayHaveMoved() ? Set.of() : wanted;
       boolean anew = otherTables.getAndSet(false) || !byTable.equals(withheld);
       if (lastLook == 0 || (anew && !(withheld.isEmpty() && byTable.isEmpty()))) {
-        markUnshared(byTable);
+        markServices(Layout.Service.UNSHARED, byTable); // the programs send no records of these
       }
       withheld = byTable;
       lastLook = marks.look(clock.getAsInt(), anew);
@@ -195,12 +200,12 @@ public final class SharedConnections implements ConnectionStore {
     return lastLook;
   }
 
-  /** Keeps the programs from sending records of these services, and of no others. */
-  private void markUnshared(Set<VirtualServer.Key> services) {
+  /** Sets a byte of these services for the programs, and clears that of all others. */
+  private void markServices(int field, Set<VirtualServer.Key> services) {
     TableReader.Names names = readings.names();
     for (int i = 0; i < maps.serviceLimit(); i++) {
       VirtualServer.Key service = names.service(i);
-      long at = (long) i * Layout.Service.SIZE + Layout.Service.UNSHARED;
+      long at = (long) i * Layout.Service.SIZE + field;
       maps.services.set(
           JAVA_BYTE, at, (byte) (service != null && services.contains(service) ? 1 : 0));
     }
@@ -467,6 +472,16 @@ public final class SharedConnections implements ConnectionStore {
   @Override
   public Entered enter(List<SharedConnection> connections) {
     return closed ? new Entered(0, 0, connections.size()) : intake.enter(connections);
+  }
+
+  @Override
+  public Entered enter(List<SharedConnection> connections, Set<VirtualServer.Key> servedByPeers) {
+    if (!closed && (markedWith != readings.names() || !servedByPeers.equals(markedElsewhere))) {
+      markedWith = readings.names();
+      markedElsewhere = servedByPeers;
+      markServices(Layout.Service.ELSEWHERE, servedByPeers);
+    }
+    return enter(connections);
   }
 
   /** A closed entry comes to life with its client's next segment, and its time may lie ahead. */
