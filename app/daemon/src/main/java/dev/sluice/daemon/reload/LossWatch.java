@@ -24,6 +24,9 @@ public final class LossWatch {
   /** A loss that begins later than this is more likely to have another cause. */
   private static final int WATCH_SECONDS = 60;
 
+  /** A service that is still fully served this long after the change has survived it. */
+  private static final int PROOF_SECONDS = 10;
+
   private static final int WARNING_SECONDS = 600;
 
   private final Meter meter;
@@ -113,7 +116,7 @@ public final class LossWatch {
 
   /** Judges the services again; once a second. */
   public void tick() {
-    watched.values().removeIf(service -> age(service) > WATCH_SECONDS);
+    watched.values().removeIf(service -> age(service) > WATCH_SECONDS || hasSurvived(service));
     warnings.values().removeIf(w -> age(w.service()) > WARNING_SECONDS || hasRecovered(w));
     watched.forEach((id, service) -> {
       LossJudge.Finding finding =
@@ -124,6 +127,13 @@ public final class LossWatch {
         warnings.putIfAbsent(id, new Warning(service, finding.evidence()));
       }
     });
+  }
+
+  /** An address that has moved may keep its clients until their neighbor caches expire. */
+  private boolean hasSurvived(Watched service) {
+    return age(service) >= PROOF_SECONDS
+        && service.impact().kind() == ServiceImpact.Kind.KEPT
+        && judge(service, service.impact()).result() == LossJudge.Result.SERVED;
   }
 
   private boolean hasRecovered(Warning warning) {

@@ -175,9 +175,17 @@ class LossWatchTest {
   }
 
   @Test
-  void aMuchLaterLossIsNotBlamedOnTheChange() {
+  void aLossCountsForAMinuteIfTheChangeIsNotProvenByThen() {
     change(DENY, true);
-    pass(90, SERVED);
+    pass(40, ClientCounts.NONE);
+    pass(5, new ClientCounts(0, 0, 50, 0, 0, 0, 0, 0));
+    assertThat(watch.problems()).hasSize(1);
+  }
+
+  @Test
+  void aLaterLossIsNotBlamedOnAChangeThatHasServedClients() {
+    change(DENY, true);
+    pass(12, SERVED);
     pass(30, DENIED);
     assertThat(watch.problems()).isEmpty();
   }

@@ -289,7 +289,7 @@ public enum ProblemCode {
       "renew it, then reload"),
   CLIENTS_LOST_AFTER_CHANGE(
       WARNING,
-      "A service lost most of its clients on this director within a minute of a reload or an apply. The message names the change. It ends when the clients are served again, when the change is undone, or ten minutes after the change.",
+      "A service lost most of its clients on this director right after a reload or an apply. The message names the change. It ends when the clients are served again, when the change is undone, or ten minutes after the change.",
       "'sluice rollback' undoes the change"),
   CONFIG_REFUSED(
       WARNING,
