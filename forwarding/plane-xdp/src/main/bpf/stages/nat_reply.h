@@ -202,6 +202,15 @@ static __always_inline int is_in_transit(struct packet *p)
 	return routing != BPF_FIB_LKUP_RET_NOT_FWDED && routing != BPF_FIB_LKUP_RET_FWD_DISABLED;
 }
 
+/*
+ * May the packet belong to a connection that a peer has yet to send? What this machine sends itself never waits: if it
+ * is a server of many ports, that would hold back its health checks, and the sync that is awaited.
+ */
+static __always_inline int may_be_peers(struct packet *p)
+{
+	return !hook_leaves(p->ctx) && is_in_transit(p);
+}
+
 /* Does this NAT server's segment of an unknown connection wait for a record? */
 __noinline int is_reply_awaited(struct opening *o, __u32 number)
 {
@@ -281,9 +290,9 @@ static __always_inline __u32 find_reply(struct packet *p)
 		 * With full NAT its own programs decide. Another director's connections are awaited for seconds, so what
 		 * is for this machine passes then: answers to health checks.
 		 */
-		if (is_migrating() && !is_full_server(first) && (config.knobs & KNOB_MIGRATING || is_in_transit(p)))
+		if (is_migrating() && !is_full_server(first) && (config.knobs & KNOB_MIGRATING || may_be_peers(p)))
 			return VERDICT_CONTENDED;
-		if (is_synced() && is_reply_awaited(o, first) && is_in_transit(p))
+		if (is_synced() && is_reply_awaited(o, first) && may_be_peers(p))
 			return VERDICT_AWAITED;
 		p->nat_server = first;
 		return is_unsolicited(p->event) ? VERDICT_UNSOLICITED : VERDICT_NO_SERVICE;

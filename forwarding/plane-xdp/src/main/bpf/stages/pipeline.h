@@ -56,6 +56,35 @@ static __always_inline int is_from_director(struct packet *p)
 	return is_director_mac(source[0] | (__u32)source[1] << 16, source[2]);
 }
 
+/* Have we just sent this SYN to a server on another machine? */
+__noinline int is_just_forwarded(struct opening *o)
+{
+	struct real *real;
+	struct holder h;
+	__u32 meta;
+
+	if (!o || !find_holder(&o->flow, &h))
+		return 0;
+	meta = READ(h.conn->meta);
+	real = AT(reals, meta & REAL_MASK);
+	return real && is_half_open(state_of(meta)) && !(hop_of(real)->flags & HOP_LOCAL) &&
+	       is_within(READ(h.conn->seen), o->flow.now, config.settle / 8);
+}
+
+/*
+ * The verdict for a packet from another director. One that has just booted lacks the VIP, and routes our SYN back if
+ * it forwards. Served here, that connection would break when the VIP arrives there. The client repeats a dropped SYN.
+ */
+static __always_inline __u32 verdict_from_director(struct packet *p)
+{
+	struct opening *o = opening_space();
+
+	if (!o || p->event != EV_SYN)
+		return VERDICT_NO_SERVICE;
+	describe_opening(o, p);
+	return is_just_forwarded(o) ? VERDICT_CONTENDED : VERDICT_NO_SERVICE;
+}
+
 /*
  * A service may be in force only while its address is local. Without forwarding the kernel does not say:
  * the packet is dropped, as the stack would drop it, or reset its connection if the address has just come.
@@ -69,7 +98,7 @@ static __always_inline __u32 check_force(struct packet *p)
 	if (!service || !(service->flags & (SERVICE_BY_ROUTE | SERVICE_LOCAL_SERVER)))
 		return STAGE_OK;
 	if (service->flags & SERVICE_LOCAL_SERVER)
-		return is_from_director(p) ? VERDICT_NO_SERVICE : STAGE_OK;
+		return is_from_director(p) ? verdict_from_director(p) : STAGE_OK;
 	routing = ask_routing(p);
 	if (routing == BPF_FIB_LKUP_RET_NOT_FWDED)
 		return STAGE_OK;

@@ -1,7 +1,6 @@
 package dev.sluice.director.catalog;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.address.AddressTable;
@@ -59,7 +58,9 @@ public final class LocalServers {
     if (sources.plan() != plan) {
       addresses.localServers(find(sources.plan(), running.get().cluster()));
     }
-    if (!loader.isAwaited()) {
+    // After a boot the server may be getting clients already, so this does not wait for the plane.
+    // A killed daemon's plane may be IPVS, and still forward.
+    if (!loader.isAwaited() || !loader.adopts()) {
       Set<InetAddress> vips = loader.behindFirewall() ? Set.of() : addresses.ofLocalServers();
       if (out.set(new Effect.KeepOnLoopback(vips))) {
         addresses.reread();
@@ -80,7 +81,7 @@ public final class LocalServers {
     own = address;
     Collection<VirtualServer> toRead = changed == null ? next.pools().values() : changed;
     for (VirtualServer pool : toRead) {
-      if (address != null && routesDirectlyTo(pool, address)) {
+      if (address != null && pool.routesDirectlyTo(address)) {
         pools.add(pool.key());
       } else {
         pools.remove(pool.key());
@@ -90,17 +91,6 @@ public final class LocalServers {
         .flatMap(pool -> next.members(pool).stream())
         .filter(service -> service.mark() == 0 && movesByVrrp(service.address(), next.owners()))
         .collect(Collectors.toUnmodifiableSet());
-  }
-
-  private static boolean routesDirectlyTo(VirtualServer pool, InetAddress address) {
-    VirtualServer.SorryServer sorry = pool.pool().sorryServer();
-    return (sorry != null
-            && sorry.address().equals(address)
-            && sorry.forwarding().method() == ForwardingMethod.DR)
-        || pool.realServers().stream()
-            .anyMatch(real ->
-                real.address().equals(address)
-                    && real.forwarding().method() == ForwardingMethod.DR);
   }
 
   /** A routing daemon might export any other VIP from the loopback. */

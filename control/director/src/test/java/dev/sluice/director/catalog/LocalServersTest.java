@@ -82,6 +82,13 @@ class LocalServersTest {
   }
 
   @Test
+  void afterABootTheVipDoesNotWaitForThePlane() {
+    director.opensPlane = false;
+    configure(PAIR + service());
+    assertThat(onLoopback()).containsExactly(VIP);
+  }
+
+  @Test
   void aStopLeavesTheVipOnTheLoopback() {
     configure(PAIR + service());
     director.give(new Input.Stopping());

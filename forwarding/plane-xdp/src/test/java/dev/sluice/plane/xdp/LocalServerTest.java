@@ -1,5 +1,10 @@
 package dev.sluice.plane.xdp;
 
+import dev.sluice.lvs.ServiceTable.Ports;
+import dev.sluice.lvs.ServiceTable.MarkRule;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.lvs.ServiceTable.RealKey;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.MacAddress;
@@ -64,8 +69,12 @@ class LocalServerTest {
       int known = rig.plane.connections(100).size();
       assertThat(send(rig, hook, director, port, Frame.SYN).passed(hook)).isTrue();
       assertThat(rig.plane.connections(100)).as("it was not scheduled again").hasSize(known);
+      assertThat(send(rig, hook, ROUTER_MAC, port, Frame.SYN).forwarded(hook)).isTrue();
+      assertThat(send(rig, hook, director, port, Frame.SYN).dropped(hook))
+          .as("a director without the VIP has routed it back")
+          .isTrue();
       // The last one would take the fast path.
-      for (int flags : new int[] {Frame.SYN, Frame.ACK, Frame.ACK}) {
+      for (int flags : new int[] {Frame.ACK, Frame.ACK}) {
         assertThat(send(rig, hook, ROUTER_MAC, port, flags).forwarded(hook)).isTrue();
       }
       assertThat(send(rig, hook, other, port, Frame.ACK).forwarded(hook)).isTrue();
@@ -79,6 +88,31 @@ class LocalServerTest {
     byte[] frame = Frame.tcp().from(CLIENT, port).flags(flags).bytes();
     System.arraycopy(MacAddress.parse(sourceMac).bytes(), 0, frame, 6, 6);
     return rig.send(hook, frame);
+  }
+
+  /** Otherwise the wait would drop the packets of the sync link, and could not end. */
+  @Test
+  void aNatServerOfAllPortsGoesOnSendingWhileConnectionsAreAwaited() {
+    var server = new ServiceTable.Real(new RealKey(Rig.ip("203.0.113.1"), 0), 1, ForwardingMethod.NAT);
+    var service = new ServiceTable.Service(VirtualServer.Key.ofMark(9, 4), "rr", List.of(server));
+    var vips = new ServiceTable.Prefix(Rig.ip("192.0.2.0"), 24);
+    var rule = new MarkRule(9, 4, "", null, vips, null, Ports.ALL, Ports.ALL);
+    // The source is not an address of the namespace, whose routing would refuse it on arrival.
+    byte[] sync = Ip4.frame(new Ends("203.0.113.1", 50_000, PEER, 8849, Frame.ACK).bytes());
+    try (var net = new ForwardNet();
+        Rig rig = Rig.open()) {
+      net.director.address("d0", "203.0.113.3/24");
+      neighbor(net, PEER, PEER_MAC);
+      rig.apply(new ServiceTable(List.of(service), List.of(rule)));
+      new RealServerRecords(rig.plane.maps().reals).hop(1, NextHops.Hop.LOCAL);
+      rig.plane.awaitConnections(true);
+      assertThat(net.inDirector(() -> rig.send(Hook.TC, sync)).dropped(Hook.TC))
+          .as("arriving from a server")
+          .isTrue();
+      assertThat(net.inDirector(() -> Rig.run(rig.tc("sluice_out"), sync)).passed(Hook.TC))
+          .as("leaving this machine")
+          .isTrue();
+    }
   }
 
   /** A backup has the master's connections with their ports, but must not translate the replies. */

@@ -1,5 +1,6 @@
 package dev.sluice.config.model.service;
 
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.ConnectionLimits;
 import dev.sluice.config.model.forwarding.Forwarding;
 import dev.sluice.config.model.forwarding.Protocol;
@@ -215,6 +216,18 @@ public record VirtualServer(
   /** Where further servers are looked up. */
   public List<ServerSource> sources() {
     return pool.policy() == null ? List.of() : pool.policy().sources();
+  }
+
+  /** Whether a real server or the sorry server has this address, and direct routing. */
+  public boolean routesDirectlyTo(InetAddress server) {
+    SorryServer sorry = pool().sorryServer();
+    return (sorry != null
+            && sorry.address().equals(server)
+            && sorry.forwarding().method() == ForwardingMethod.DR)
+        || realServers().stream()
+            .anyMatch(real ->
+                real.address().equals(server)
+                    && real.forwarding().method() == ForwardingMethod.DR);
   }
 
   /** Its servers, and for each source one that shows how those from there are configured. */
