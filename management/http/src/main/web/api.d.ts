@@ -151,6 +151,7 @@ export type DirectorOrder = {
   waits?: boolean;
   dry_run?: boolean;
   by?: string | null;
+  survives_reboot?: boolean | null;
 };
 
 export type DriftAnswer = {

@@ -74,6 +74,11 @@ public record RuntimeDir(Path directory, Path state) {
     return directory.resolve("drained");
   }
 
+  /** The standby of {@code sluice drain machine}, which a reboot does not end. */
+  public Path machineDrain() {
+    return state.resolve("machine-drain");
+  }
+
   /** The file with the orders about sites. */
   public Path siteOrders() {
     return state.resolve("sites");

@@ -22,7 +22,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
- * {@code sluice drain real|service|director|site [NAME] [--deadline 10m] [--then reset] [--wait]}.
+ * {@code sluice drain real|service|director|machine|site [NAME] [--deadline 10m] [--then reset] [--wait]}.
  */
 public final class DrainVerb implements Verb {
   private static final Duration PERIOD = Duration.ofSeconds(1);
@@ -42,6 +42,10 @@ public final class DrainVerb implements Verb {
             + " addresses get the class drain: routers send their clients to other"
             + " directors, as long as there is one. Connections that end on this machine, such as"
             + " a proxy's, break; with track_program they are reset, and --dry-run counts them.",
+        "",
+        "'drain machine' is for a director that is also a real server. It drains both, and waits"
+            + " until the server has no connection left. It is refused if a service would have no"
+            + " healthy server. It lasts until 'sluice undrain machine', even across reboots.",
         "",
         "'drain site NAME', on a director of any site, does that for the announced addresses of all"
             + " directors of the site, and its addresses are down for name servers, until 'sluice undrain site NAME'.");
@@ -77,6 +81,9 @@ public final class DrainVerb implements Verb {
     String deadline = line.matchedOptionValue("--deadline", (String) null);
     Long nanos = deadline == null ? null : DurationParser.nanos("drain: --deadline", deadline);
     boolean waits = line.hasMatchedOption("--wait");
+    if (MachineCall.isMeant(line)) {
+      return new MachineCall("drain", line, context).drain(nanos, then(line, nanos));
+    }
     boolean director =
         DirectorCall.isMeant(
             "drain", line, "--then", "--service", "--keep", ServiceChangeCall.LOCAL);
@@ -88,10 +95,7 @@ public final class DrainVerb implements Verb {
     }
     var call = new ServiceChangeCall("drain", line);
     call.demandName();
-    Then then = then(line.matchedOptionValue("--then", (String) null));
-    if (then != null && nanos == null) {
-      throw CommandException.usage("drain: --then needs a --deadline");
-    }
+    Then then = then(line, nanos);
     int code =
         call.send(
             context,
@@ -109,6 +113,14 @@ public final class DrainVerb implements Verb {
     }
     return ServerWaitCall.await(ServerWait.Until.DRAINED, call, context, nanos)
         .orElseGet(() -> await(call, context, nanos));
+  }
+
+  private static @Nullable Then then(ParseResult line, @Nullable Long nanos) {
+    Then then = then(line.matchedOptionValue("--then", (String) null));
+    if (then != null && nanos == null) {
+      throw CommandException.usage("drain: --then needs a --deadline");
+    }
+    return then;
   }
 
   private static @Nullable Then then(@Nullable String word) {

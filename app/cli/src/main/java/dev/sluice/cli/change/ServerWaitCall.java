@@ -26,7 +26,12 @@ final class ServerWaitCall {
    */
   static OptionalInt await(
       ServerWait.Until until, ServiceChangeCall call, Verb.Context context, @Nullable Long nanos) {
-    var request = new Request.Wait(new ServerWait(until, call.service(), call.real(), 1));
+    return await(new ServerWait(until, call.service(), call.real(), 1), context, nanos);
+  }
+
+  /** The same for the servers that {@code wait} names. */
+  static OptionalInt await(ServerWait wait, Verb.Context context, @Nullable Long nanos) {
+    var request = new Request.Wait(wait);
     long begun = System.nanoTime();
     var progress = new WaitProgress(context.terminal().err()::println);
     while (true) {
@@ -37,7 +42,7 @@ final class ServerWaitCall {
       boolean late = nanos != null && System.nanoTime() - begun >= nanos - SECOND / 2;
       if (answer.done() || answer.futile() || late) {
         answer.notes().forEach(context.terminal()::complain);
-        return OptionalInt.of(end(until, answer, context));
+        return OptionalInt.of(end(wait.until(), answer, context));
       }
       progress.show(answer.waitingFor());
     }

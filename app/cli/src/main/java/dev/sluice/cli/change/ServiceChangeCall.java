@@ -56,15 +56,15 @@ public final class ServiceChangeCall {
     spec.usageMessage()
         .footer(
             "",
-            "Exit status 1, or 3 for a director or site: it was refused, and nothing has changed.");
-    word(spec, "0", "KIND", "real, service, director or site");
+            "Exit status 1, or 3 for a director, machine or site: it was refused, and nothing has changed.");
+    word(spec, "0", "KIND", "real, service, director, machine or site");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("1")
             .arity("0..1")
             .paramLabel("NAME")
             .type(String.class)
-            .description("a name, or an address with or without its port; none for director")
+            .description("a name, or an address with or without its port; none for director and machine")
             .build());
     DirectorCall.declare(spec);
   }
@@ -124,7 +124,7 @@ public final class ServiceChangeCall {
               + "'; expected real or service"
               + (line.commandSpec().findOption(DirectorCall.FORCE) == null
                   ? ""
-                  : ", director or site"));
+                  : ", director, machine or site"));
     }
     return kind;
   }

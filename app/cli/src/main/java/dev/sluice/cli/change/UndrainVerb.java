@@ -12,7 +12,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code sluice undrain real|service|director|site [NAME] [--wait]}. */
+/** {@code sluice undrain real|service|director|machine|site [NAME] [--wait]}. */
 public final class UndrainVerb implements Verb {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -24,6 +24,8 @@ public final class UndrainVerb implements Verb {
         "'undrain director' takes the addresses again for which this director has the"
             + " highest priority. Exit status 3: it is not on standby, or connections would"
             + " break.",
+        "'undrain machine' ends 'drain machine': it waits until this machine's server has passed"
+            + " its checks, and then undrains the director.",
         "'undrain site NAME' lets all directors of that site take clients again.");
     spec.addOption(
         OptionSpec.builder("--wait")
@@ -32,25 +34,24 @@ public final class UndrainVerb implements Verb {
                 "end when the server has passed its checks and gets clients; exit status 3 if it does not by the deadline")
             .build());
     ServiceChangeCall.option(
-        spec, "TIME", "of a server or service: how long --wait waits (default: 2m)", "--deadline");
+        spec, "TIME", "of a server or service: how long --wait waits; of a machine: how long the command waits (default: 2m)", "--deadline");
   }
 
   @Override
   public int run(ParseResult line, Context context) {
+    if (MachineCall.isMeant(line)) {
+      return new MachineCall("undrain", line, context).undrain(deadlineNanos(line));
+    }
     if (DirectorCall.isMeant("undrain", line, "--service", "--deadline", ServiceChangeCall.LOCAL)) {
       return DirectorCall.send(line, context, true, true, null);
     }
     var call = new ServiceChangeCall("undrain", line);
     call.demandName();
-    String deadline = line.matchedOptionValue("--deadline", (String) null);
     boolean waits = line.hasMatchedOption("--wait");
-    if (deadline != null && !waits) {
+    if (line.hasMatchedOption("--deadline") && !waits) {
       throw CommandException.usage("undrain: --deadline needs --wait");
     }
-    long nanos =
-        deadline == null
-            ? PATIENCE.toNanos()
-            : DurationParser.nanos("undrain: --deadline", deadline);
+    long nanos = deadlineNanos(line);
     int code =
         call.send(
             context,
@@ -62,5 +63,12 @@ public final class UndrainVerb implements Verb {
         .orElseThrow(() ->
             CommandException.failed(
                 "the daemon is older than this command and cannot wait: restart it"));
+  }
+
+  private static long deadlineNanos(ParseResult line) {
+    String deadline = line.matchedOptionValue("--deadline", (String) null);
+    return deadline == null
+        ? PATIENCE.toNanos()
+        : DurationParser.nanos("undrain: --deadline", deadline);
   }
 }

@@ -1,5 +1,7 @@
 package dev.sluice.cli.doctor;
 
+import dev.sluice.director.plan.ServicePlan;
+import dev.sluice.config.model.global.Cluster;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.cli.doctor.HostFacts.Device;
 import dev.sluice.cli.doctor.HostFacts.Subject;
@@ -153,6 +155,7 @@ final class ConfigurationCheck {
     Set<InetAddress> vips = OtherDaemons.vips(configuration);
     for (InterfaceAddress a : facts.kernel().addresses()) {
       if (vips.contains(a.address())
+          && !isServerOf(a.address())
           && !a.address().isLoopbackAddress()
           && facts.kernel().nameOf(a.ifindex()).equals("lo")) {
         String vip = Addresses.text(a.address());
@@ -163,6 +166,20 @@ final class ConfigurationCheck {
                 "sluice realserver remove " + vip + " --persist"));
       }
     }
+  }
+
+  /** Whether the file makes this director a real server of the VIP, which then belongs on lo. */
+  private boolean isServerOf(InetAddress vip) {
+    Cluster cluster = configuration.cluster();
+    Cluster.Director self = cluster == null ? null : cluster.self();
+    if (self == null) {
+      return false;
+    }
+    ServicePlan plan = ServicePlan.of(configuration, true, true);
+    return plan.pools().values().stream()
+        .filter(pool -> pool.routesDirectlyTo(self.address()))
+        .flatMap(pool -> plan.members(pool.key()).stream())
+        .anyMatch(service -> service.address().equals(vip));
   }
 
   /**

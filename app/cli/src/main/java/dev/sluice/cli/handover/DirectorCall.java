@@ -48,7 +48,7 @@ public final class DirectorCall {
         OptionSpec.builder(FORCE)
             .type(boolean.class)
             .description(
-                "director, site: proceed even if the others are not ready, and report what breaks")
+                "director, machine, site: proceed even if the others are not ready, and report what breaks")
             .build());
   }
 
@@ -60,7 +60,7 @@ public final class DirectorCall {
     String kind = line.matchedPositionalValue(0, "");
     if (!kind.equals(KIND) && !kind.equals(SITE)) {
       if (line.hasMatchedOption(FORCE)) {
-        throw CommandException.usage(verb + ": " + FORCE + " is for a director or a site");
+        throw CommandException.usage(verb + ": " + FORCE + " is for a director, a machine or a site");
       }
       return false;
     }
@@ -101,17 +101,7 @@ public final class DirectorCall {
     String site = line.matchedPositionalValue(1, (String) null);
     Request request = site == null ? new Request.Director(order) : new Request.Site(site, order);
     long end = System.nanoTime() + (nanos == null ? 0 : nanos);
-    String told = "";
-    DirectorAnswer answer = ask(context, request);
-    while (answer.result() == MoveResult.REFUSED && end - System.nanoTime() > 0) {
-      String why = text(answer, back, site);
-      if (!why.equals(told)) {
-        context.terminal().err().println("not yet: " + why);
-        told = why;
-      }
-      LockSupport.parkNanos(PERIOD_NANOS);
-      answer = ask(context, request);
-    }
+    DirectorAnswer answer = askUntil(context, request, back, end);
     // Routers move clients within seconds, and name servers within minutes.
     if (site != null
         && answer.result() == MoveResult.NOBODY
@@ -132,6 +122,27 @@ public final class DirectorCall {
     return status;
   }
 
+  /**
+   * Sends the order, and repeats it while it is refused.
+   *
+   * @param end the last moment for that, by {@link System#nanoTime}
+   */
+  public static DirectorAnswer askUntil(
+      Verb.Context context, Request request, boolean back, long end) {
+    String told = "";
+    DirectorAnswer answer = ask(context, request);
+    while (answer.result() == MoveResult.REFUSED && end - System.nanoTime() > 0) {
+      String why = text(answer, back);
+      if (!why.equals(told)) {
+        context.terminal().err().println("not yet: " + why);
+        told = why;
+      }
+      LockSupport.parkNanos(PERIOD_NANOS);
+      answer = ask(context, request);
+    }
+    return answer;
+  }
+
   private static DirectorAnswer awaitClients(
       Verb.Context context, String site, DirectorAnswer drained, long end) {
     var request = new Request.Wait(new ServerWait(ServerWait.Until.DRAINED, null, null, 1, site));
@@ -149,7 +160,8 @@ public final class DirectorCall {
     return answer;
   }
 
-  static int status(DirectorAnswer answer) {
+  /** The exit status for an answer. */
+  public static int status(DirectorAnswer answer) {
     return switch (answer.result()) {
       case REFUSED -> ExitCode.NO;
       case NOBODY -> ExitCode.FAILED;
@@ -191,7 +203,7 @@ public final class DirectorCall {
   }
 
   /** The same, with what ends the standby. */
-  static String lines(DirectorAnswer answer, boolean back, String until) {
+  public static String lines(DirectorAnswer answer, boolean back, String until) {
     String moves =
         Stream.concat(
                 answer.moves().stream().map(move -> text(move, back)),

@@ -44,7 +44,10 @@ public final class InitVerb implements Verb {
             "Example:",
             "  sluice init --director lb1=192.0.2.11 --director lb2=192.0.2.12 \\",
             "    --vip 192.0.2.10 --server 192.0.2.21 --server 192.0.2.22",
-            "For nginx on the directors themselves:",
+            "For nginx on the directors themselves, so that both serve:",
+            "  sluice init --director lb1=192.0.2.11 --director lb2=192.0.2.12 \\",
+            "    --vip 192.0.2.10 --server 192.0.2.11 --server 192.0.2.12",
+            "For a floating IP that follows a running nginx:",
             "  sluice init --director lb1=192.0.2.11 --director lb2=192.0.2.12 \\",
             "    --vip 192.0.2.10 --program nginx --port 80",
             "For a VIP alone, to which you add your own track_script or notify script:",
@@ -62,7 +65,7 @@ public final class InitVerb implements Verb {
     option(spec, "--director", "NAME=ADDRESS", "a director; repeat it, highest priority first");
     option(spec, "--vip", "ADDRESS", "the virtual address, optionally with /PREFIX");
     option(spec, "--port", "PORT", "a TCP port of the service; may be repeated (default: 80)");
-    option(spec, "--server", "ADDRESS", "a real server; may be repeated");
+    option(spec, "--server", "ADDRESS", "a real server, which may be a director; may be repeated");
     option(
         spec, "--program", "NAME", "instead of servers: a program on the directors, such as nginx");
     option(spec, "--method", "METHOD", "forwarding by DR, NAT or FNAT (default: DR)");

@@ -1,5 +1,6 @@
 package dev.sluice.cli.init;
 
+import java.util.Collections;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.RunSettings;
 import dev.sluice.config.model.global.Cluster;
@@ -100,7 +101,7 @@ final class Interview {
             "--method",
             complete || !forwards ? "" : "Forwarding: DR (servers in this network), NAT or FNAT",
             "DR",
-            words -> method(one(words)));
+            words -> method(one(words), backend.servers(), directors));
     int id = value("--router-id", "", "51", words -> number(one(words), 255));
     Path key =
         RunSettings.path(
@@ -162,10 +163,9 @@ final class Interview {
   }
 
   private InetAddress server(String word, List<NewCluster.Director> directors) {
-    demand(
-        directors.stream().noneMatch(d -> Addresses.text(d.address()).equals(word)),
-        word + " is a director; for nginx or another program on the directors, use --program NAME");
-    return address(word);
+    InetAddress address = literal(word);
+    boolean isDirector = directors.stream().anyMatch(d -> d.address().equals(address));
+    return use(address, word, isDirector ? 1 : 0);
   }
 
   private <T> T value(
@@ -244,6 +244,10 @@ final class Interview {
   }
 
   private InetAddress address(String word) {
+    return use(literal(word), word, 0);
+  }
+
+  private static InetAddress literal(String word) {
     String expected = "'" + word + "' is not an IPv4 or IPv6 address";
     InetAddress address;
     try {
@@ -260,12 +264,28 @@ final class Interview {
             || address.isLoopbackAddress()
             || address.isLinkLocalAddress()),
         word + " is not an address that other machines can route to");
-    demand(!used.contains(address), word + " is given twice");
+    return address;
+  }
+
+  /** Records an address, which may have been given {@code otherRoles} times before. */
+  private InetAddress use(InetAddress address, String word, int otherRoles) {
+    demand(Collections.frequency(used, address) <= otherRoles, word + " is given twice");
     demand(
         used.isEmpty() || Addresses.family(used.getFirst()) == Addresses.family(address),
         word + ": use only IPv4 or only IPv6 addresses");
     used.add(address);
     return address;
+  }
+
+  private static NewCluster.Method method(
+      String word, List<InetAddress> servers, List<NewCluster.Director> directors) {
+    NewCluster.Method method = method(word);
+    demand(
+        method != NewCluster.Method.NAT
+            || directors.stream().noneMatch(director -> servers.contains(director.address())),
+        "NAT does not work when a director is also a server, because a backup would answer the"
+            + " clients directly; use DR");
+    return method;
   }
 
   private static NewCluster.Method method(String word) {

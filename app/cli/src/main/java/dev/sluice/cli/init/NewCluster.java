@@ -110,15 +110,35 @@ record NewCluster(
   }
 
   private String serverStep() {
+    List<InetAddress> others =
+        servers.stream()
+            .filter(server -> directors.stream().noneMatch(d -> d.address().equals(server)))
+            .toList();
+    if (method != Method.DR || others.equals(servers)) {
+      return serverStep("there");
+    }
+    String onDirectors =
+        """
+        The service must listen on all addresses.
+           On a director it needs no other change: sluice puts the VIP on lo there. For
+           maintenance, run 'sluice drain machine', and afterwards 'sluice undrain machine'.
+        """;
+    return others.isEmpty()
+        ? onDirectors
+        : onDirectors + "   " + serverStep("on " + list(others.stream().map(Addresses::text)));
+  }
+
+  private String serverStep(String where) {
     return switch (method) {
       case DR ->
           """
-          Then paste this into a root shell there. It survives a reboot,
+          Then paste this into a root shell %s. It survives a reboot,
              and is what 'sluice realserver script %s --drop-refusals %s' prints:
 
           %s\
           """
               .formatted(
+                  where,
                   Addresses.text(vip.address),
                   ports.stream().map(String::valueOf).collect(Collectors.joining(",")),
                   // The cluster block turns redispatch on.

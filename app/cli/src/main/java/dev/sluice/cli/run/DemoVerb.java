@@ -29,7 +29,7 @@ public final class DemoVerb implements Verb {
             .paramLabel("nginx|sites|kubernetes")
             .type(String.class)
             .description(
-                "another scenario: two nginx proxies that share a VIP, two sites behind"
+                "another scenario: two nginx proxies that share a VIP in two ways, two sites behind"
                     + " BIRD routers that fail over to each other, or a Kubernetes cluster")
             .build());
     spec.addOption(

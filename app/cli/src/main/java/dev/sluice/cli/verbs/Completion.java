@@ -1,5 +1,6 @@
 package dev.sluice.cli.verbs;
 
+import dev.sluice.cli.change.MachineCall;
 import dev.sluice.api.why.WhyAnswer;
 import dev.sluice.cli.change.ServiceChangeCall;
 import dev.sluice.cli.handover.DirectorCall;
@@ -139,7 +140,7 @@ final class Completion {
     return switch (verb) {
       case "get" -> GetVerb.OBJECTS;
       case "why" -> WhyAnswer.KINDS;
-      case "drain", "undrain" -> List.of("real", "service", DirectorCall.KIND, DirectorCall.SITE);
+      case "drain", "undrain" -> List.of("real", "service", DirectorCall.KIND, MachineCall.KIND, DirectorCall.SITE);
       case "maintenance", "set", "add", "remove" -> ServiceChangeCall.KINDS;
       case "reset" -> List.of("real", "service", "all");
       case "help" -> HelpVerb.topics();

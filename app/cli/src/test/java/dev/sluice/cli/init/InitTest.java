@@ -58,7 +58,9 @@ class InitTest {
     "--vip 192.0.2.10 --method NAT,no effect on a VIP alone",
     "--vip 192.0.2.10 --server web1,not an IPv4",
     "--vip 192.0.2.10 --program 192.0.2.21,servers go with --server",
-    "--vip 192.0.2.10 --server 192.0.2.11,use --program",
+    "--vip 192.0.2.10 --server 192.0.2.11 --method NAT,use DR",
+    "--vip 192.0.2.10 --server 192.0.2.11 --server 192.0.2.11,given twice",
+    "--vip 192.0.2.10 --server 192.0.2.10,given twice",
     "--vip 192.0.2.10 --program nginx --server 192.0.2.21,--server does not go with",
     "--vip 192.0.2.10 --program nginx --method NAT,--method does not go with",
     "--vip 192.0.2.10 --program /usr/sbin/nginx,not a name such as nginx",
@@ -71,6 +73,19 @@ class InitTest {
   })
   void mistakesAreNamed(String options, String complaint) {
     assertThatThrownBy(() -> interview(PAIR + options, null)).hasMessageContaining(complaint);
+  }
+
+  @Test
+  void directorsThatAreServersNeedNoFurtherStep() {
+    String both = PAIR + "--vip 192.0.2.10 --server 192.0.2.11 --server 192.0.2.12";
+    NewCluster pair = interview(both, null);
+    assertThat(pair.configuration())
+        .contains("lb_kind DR", "real_server 192.0.2.11 80", "real_server 192.0.2.12 80");
+    assertThat(pair.remainingSteps(Path.of("sluice.conf")))
+        .contains("sluice drain machine")
+        .doesNotContain("paste");
+    assertThat(interview(both + " --server 192.0.2.21", null).remainingSteps(Path.of("x")))
+        .contains("paste this into a root shell on 192.0.2.21.");
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.sluice.daemon.order;
 
+import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.Answer;
 import dev.sluice.api.Failure;
 import dev.sluice.api.RuntimeDir;
@@ -50,6 +51,7 @@ public final class HandoverOrders {
   private final StateFile drained;
   private final SiteOrderFile sites;
   private final StandingBack switchovers;
+  private final MachineDrain machine;
   private final Path untilRestart;
 
   /** The instances that come back by themselves; null: no such drain is left. */
@@ -68,6 +70,8 @@ public final class HandoverOrders {
         StateFile.runtime(runtime.drained(), "orders to drain", "rw-r--r--", Checksum.NONE, disk);
     this.sites = new SiteOrderFile(runtime.siteOrders(), runtime.releasedSiteOrders());
     this.switchovers = new StandingBack(runtime.standingBack());
+    this.machine = new MachineDrain(runtime.machineDrain(), disk);
+    write(switchovers.since().isEmpty() ? machine.instances() : switchovers.since());
     this.untilRestart = runtime.untilRestart();
     RestartDrain.load(untilRestart)
         .ifPresent(drain -> {
@@ -80,7 +84,9 @@ public final class HandoverOrders {
 
   /** What the daemon before has stored. */
   public Input.Restored restore() {
-    Instant since = drained.load(text -> Instant.parse(text.strip())).orElse(null);
+    Instant since =
+        drained.load(text -> Instant.parse(text.strip())).orElseGet(machine::announcedSince);
+    machine.onAnnounced(since);
     directorDrained = since != null;
     return new Input.Restored(since, sites.load(), switchovers.since(), returning);
   }
@@ -112,11 +118,26 @@ public final class HandoverOrders {
         case Order.Failed(Failure failure) -> Answer.of(failure);
         case Order.Switched(SwitchoverAnswer answer) -> Answer.of(answer);
         case Order.Drained(DirectorAnswer answer) ->
-            Answer.of(noted(answer, order instanceof Order.DrainSite ? sites.file() : drained));
+            Answer.of(noted(answer, store(order, answer)));
       };
     } finally {
       waiting.remove(number);
     }
+  }
+
+  /** Makes a drain survive a reboot if it asks for that. Returns the file that keeps the order. */
+  private StateFile store(Order order, DirectorAnswer answer) {
+    if (!(order instanceof Order.DrainDirector(DirectorOrder drain))) {
+      return sites.file();
+    }
+    boolean holds = answer.result() == MoveResult.DONE || answer.result() == MoveResult.BEGUN;
+    if (drain.back()) {
+      machine.file().await(STORE_MILLIS);
+    } else if (holds && drain.survivesReboot() != null) {
+      machine.begin();
+      return machine.file();
+    }
+    return drained;
   }
 
   private static boolean replacesRestartDrain(Order order, Order.Outcome outcome) {
@@ -167,6 +188,7 @@ public final class HandoverOrders {
   /** Stores {@code drain director}; null: it has ended. */
   public void storeDrain(@Nullable Instant since) {
     directorDrained = since != null;
+    machine.onAnnounced(since);
     drained.keep(since == null ? null : since + "\n");
   }
 
@@ -181,6 +203,7 @@ public final class HandoverOrders {
   }
 
   private void write(Map<String, Instant> since) {
+    machine.onStandby(since);
     try {
       switchovers.store(since);
     } catch (IOException e) {
@@ -198,12 +221,13 @@ public final class HandoverOrders {
       forgetRestartDrain();
     }
     drained.tick();
+    machine.file().tick();
     sites.file().tick();
   }
 
   /** The orders that are not stored. */
   public List<Problem> problems() {
-    return Stream.of(sites.file(), drained)
+    return Stream.of(sites.file(), drained, machine.file())
         .flatMap(file ->
             ProblemCode.STATE_NOT_STORED.ofEach(Subject.Kind.FILE, file.warnings()).stream())
         .toList();

@@ -11,10 +11,21 @@ import org.jspecify.annotations.Nullable;
  * @param waits answer when the others have them, and not when they are told to take them
  * @param dryRun only say whether all can go
  * @param by who gives the order, for the log; null: unknown. By HTTP it is always the token
+ * @param survivesReboot the drain does not end with a reboot. False is kept as null, since an older
+ *     daemon refuses the field
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record DirectorOrder(
-    boolean back, boolean force, boolean waits, boolean dryRun, @Nullable String by) {
+    boolean back, boolean force, boolean waits, boolean dryRun, @Nullable String by, @Nullable Boolean survivesReboot) {
+  public DirectorOrder {
+    survivesReboot = Boolean.TRUE.equals(survivesReboot) ? survivesReboot : null;
+  }
+
+  /** One that a reboot ends. */
+  public DirectorOrder(boolean back, boolean force, boolean waits, boolean dryRun, @Nullable String by) {
+    this(back, force, waits, dryRun, by, null);
+  }
+
   /** Of an unknown author. */
   public DirectorOrder(boolean back, boolean force, boolean waits, boolean dryRun) {
     this(back, force, waits, dryRun, null);
@@ -22,6 +33,6 @@ public record DirectorOrder(
 
   /** The same as a dry run. */
   public DirectorOrder asDryRun() {
-    return new DirectorOrder(back, force, waits, true, by);
+    return new DirectorOrder(back, force, waits, true, by, survivesReboot);
   }
 }

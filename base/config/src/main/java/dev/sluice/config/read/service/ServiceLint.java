@@ -61,19 +61,21 @@ public final class ServiceLint {
 
   public void run() {
     config.virtualServers.forEach(this::services);
-    fullNat();
+    forwardingMethods();
     loops();
     NameLint.run(config.virtualServers, diagnostics);
   }
 
   /** Looked at with each load: they depend on addresses elsewhere in the file. */
-  private void fullNat() {
+  private void forwardingMethods() {
     var lint = new FullNatLint(configuration, context);
+    var directors = new DirectorServerLint(configuration.cluster(), diagnostics);
     for (VirtualServerBuilder b : config.virtualServers) {
       VirtualServer server = b.known != null ? b.known.server() : b.server;
       if (server != null) {
         long remarks = context.remarks();
         lint.judge(b, server);
+        directors.check(b, server);
         b.unremarkable &= context.remarks() == remarks;
       }
     }

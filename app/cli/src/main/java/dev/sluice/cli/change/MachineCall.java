@@ -1,0 +1,264 @@
+package dev.sluice.cli.change;
+
+import dev.sluice.api.Api;
+import dev.sluice.api.ExitCode;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.DaemonQuestion;
+import dev.sluice.cli.command.Output;
+import dev.sluice.cli.command.Verb;
+import dev.sluice.cli.handover.DirectorCall;
+import dev.sluice.cli.handover.RestartDrainCall;
+import dev.sluice.linux.Addresses;
+import dev.sluice.linux.netlink.InterfaceAddress;
+import dev.sluice.linux.netlink.RouteNetlink;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ParseResult;
+
+/**
+ * {@code sluice drain machine} and {@code undrain machine}, for a director that is also a real
+ * server. Each is a drain of the server and one of the director, and can be repeated after an
+ * interruption.
+ */
+public final class MachineCall {
+  public static final String KIND = "machine";
+  private static final String UNDRAIN = "'sluice undrain machine'";
+
+  private final String verb;
+  private final ParseResult line;
+  private final Verb.Context context;
+  private final boolean json;
+  private final boolean dryRun;
+  private final boolean force;
+
+  /** The daemon's answers, by their names in the JSON output. */
+  private final Map<String, String> answers = new LinkedHashMap<>();
+
+  MachineCall(String verb, ParseResult line, Verb.Context context) {
+    for (String option : List.of("--service", ServiceChangeCall.LOCAL, RestartDrainCall.OPTION)) {
+      if (line.hasMatchedOption(option)) {
+        throw CommandException.usage(verb + ": a machine has no " + option);
+      }
+    }
+    if (line.hasMatchedPositional(1)) {
+      throw CommandException.usage(
+          "%s: run '%s machine' on the machine itself, and leave '%s' out"
+              .formatted(verb, verb, line.matchedPositionalValue(1, "")));
+    }
+    this.verb = verb;
+    this.line = line;
+    this.context = context;
+    this.json = Output.of(line) == Output.JSON;
+    this.dryRun = line.hasMatchedOption("--dry-run");
+    this.force = line.hasMatchedOption(DirectorCall.FORCE);
+  }
+
+  static boolean isMeant(ParseResult line) {
+    return line.matchedPositionalValue(0, "").equals(KIND);
+  }
+
+  /**
+   * Takes the machine out, and waits for its server's connections.
+   *
+   * @param nanos how long these may last; null: for ever
+   */
+  int drain(@Nullable Long nanos, ServiceChange.@Nullable Then then) {
+    Integer given = new ServiceChangeCall(verb, line).keep();
+    Integer keep = given != null || force ? given : Integer.valueOf(1);
+    Long seconds = nanos == null ? null : Math.max(1, Duration.ofNanos(nanos).toSeconds());
+    List<String> servers = ownServers(status());
+    List<ServiceChange> changes =
+        changes(
+            servers,
+            server ->
+                new ServiceChange(
+                        ServiceChange.Operation.DRAIN, null, server, null, seconds, then, null)
+                    .keeping(keep));
+    return printingJson(() -> drain(servers, changes, nanos));
+  }
+
+  private int drain(List<String> servers, List<ServiceChange> changes, @Nullable Long nanos) {
+    long now = System.nanoTime();
+    // Both are tried first, so that a refusal of either changes nothing.
+    if (!changeServers(changes, true) || orderDirector(false, true, now) != ExitCode.OK) {
+      return ExitCode.NO;
+    }
+    if (dryRun) {
+      return ExitCode.OK;
+    }
+    long begun = System.nanoTime();
+    if (!changeServers(changes, false)) {
+      return ExitCode.NO;
+    }
+    // The VIP moves last. A connection that ends just as it moves may keep its entry, and the wait
+    // would then last until drain_idle.
+    int status = await(ServerWait.Until.DRAINED, servers, nanos == null ? null : begun + nanos);
+    if (orderDirector(false, false, now) != ExitCode.OK) {
+      complain("the server is drained, but the director is not: repeat the command, or run " + UNDRAIN);
+      return ExitCode.FAILED;
+    }
+    if (status == ExitCode.OK) {
+      say("this machine can be shut down; it stays drained until " + UNDRAIN + ", also after a reboot");
+    } else {
+      complain("this machine stays drained until " + UNDRAIN);
+    }
+    return status;
+  }
+
+  /** Brings the machine back, and waits at most so long for that. */
+  int undrain(long nanos) {
+    long end = System.nanoTime() + nanos;
+    List<String> servers = ownServers(status());
+    return printingJson(() -> undrain(servers, end));
+  }
+
+  private int undrain(List<String> servers, long end) {
+    List<ServiceChange> changes =
+        changes(servers, server -> ServiceChange.of(ServiceChange.Operation.UNDRAIN, null, server));
+    if (!changeServers(changes, dryRun)) {
+      return ExitCode.NO;
+    }
+    if (!dryRun && await(ServerWait.Until.UP, servers, end) != ExitCode.OK) {
+      complain(
+          "the server gets clients as soon as its checks pass; the director is unchanged: repeat"
+              + " the command then");
+      return ExitCode.NO;
+    }
+    return isOnStandby(status())
+        ? orderDirector(true, dryRun, dryRun ? System.nanoTime() : end)
+        : ExitCode.OK;
+  }
+
+  private static boolean isOnStandby(StatusReport status) {
+    return status.vrrp().stream().anyMatch(instance -> instance.standsBackSince() != null)
+        || (status.announce() != null && status.announce().drainedSince() != null);
+  }
+
+  private StatusReport status() {
+    return DaemonQuestion.ask(context.runtime(), new Request.Status(), StatusReport.class);
+  }
+
+  /** Without 127.0.0.1 and the like: the other directors would drain their own servers, too. */
+  private List<String> ownServers(StatusReport status) {
+    Set<String> own;
+    try (RouteNetlink netlink = RouteNetlink.open()) {
+      own =
+          netlink.addresses().stream()
+              .map(InterfaceAddress::address)
+              .filter(address -> !address.isLoopbackAddress())
+              .map(Addresses::text)
+              .collect(Collectors.toSet());
+    }
+    List<String> servers =
+        status.services().stream()
+            .flatMap(service -> service.reals().stream())
+            .map(StatusReport.Real::address)
+            .filter(own::contains)
+            .distinct()
+            .toList();
+    if (servers.isEmpty()) {
+      throw CommandException.failed(
+          "%s machine: no real server has an address of this machine; use 'sluice %s director'"
+              .formatted(verb, verb));
+    }
+    return servers;
+  }
+
+  private static List<ServiceChange> changes(
+      List<String> servers, Function<String, ServiceChange> change) {
+    return servers.stream().map(change).toList();
+  }
+
+  /** Returns whether the daemon accepts the changes. A successful trial is shown only on request. */
+  private boolean changeServers(List<ServiceChange> changes, boolean trial) {
+    String by = ServiceChangeCall.user(context) + verb + " machine'";
+    ServiceChangesAnswer answer =
+        DaemonQuestion.ask(
+            context.runtime(),
+            new Request.ChangeServices(new ServiceChanges(changes, trial, null, by, false)),
+            ServiceChangesAnswer.class);
+    answers.put("server", Api.toJson(answer));
+    if (answer.refused() != null) {
+      boolean byDefault = !line.hasMatchedOption("--keep") && changes.getFirst().keep() != null;
+      complain(answer.refused() + (byDefault ? "; --force drains the machine anyway" : ""));
+      return false;
+    }
+    if (dryRun || !trial) {
+      say(ServiceChangeCall.text(answer).stripTrailing());
+      complain(answer.note());
+    }
+    return true;
+  }
+
+  /** Returns the exit status of the order, which is repeated until {@code end} while refused. */
+  private int orderDirector(boolean back, boolean trial, long end) {
+    var order = new DirectorOrder(back, force, true, trial, context.terminal().user(), !back);
+    DirectorAnswer answer = DirectorCall.askUntil(context, new Request.Director(order), back, end);
+    answers.put("director", Api.toJson(answer));
+    int status = DirectorCall.status(answer);
+    String text = DirectorCall.lines(answer, back, UNDRAIN);
+    if (status != ExitCode.OK) {
+      complain(text);
+    } else if (dryRun || !trial) {
+      say(text);
+    }
+    complain(answer.note());
+    return status;
+  }
+
+  private int await(ServerWait.Until until, List<String> servers, @Nullable Long end) {
+    for (String server : servers) {
+      Long left = end == null ? null : Math.max(0, end - System.nanoTime());
+      int status =
+          ServerWaitCall.await(new ServerWait(until, null, server, 1), context, left)
+              .orElseThrow(() ->
+                  CommandException.failed(
+                      "the daemon is older than this command and cannot wait: restart it"));
+      if (status != ExitCode.OK) {
+        return status;
+      }
+    }
+    return ExitCode.OK;
+  }
+
+  private int printingJson(IntSupplier command) {
+    int status = command.getAsInt();
+    if (json) {
+      context
+          .terminal()
+          .out()
+          .println(
+              answers.entrySet().stream()
+                  .map(answer -> "\"" + answer.getKey() + "\":" + answer.getValue())
+                  .collect(Collectors.joining(",", "{", "}")));
+    }
+    return status;
+  }
+
+  private void say(String text) {
+    if (!json && !text.isEmpty()) {
+      context.terminal().out().println(text);
+    }
+  }
+
+  private void complain(@Nullable String text) {
+    if (text != null) {
+      context.terminal().complain(text);
+    }
+  }
+}
