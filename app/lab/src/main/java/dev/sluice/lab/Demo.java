@@ -26,7 +26,8 @@ public final class Demo {
 
         (nothing)  two directors share a VIP and balance over three web servers;
                    a web server dies, the master dies, both come back
-        nginx      two nginx proxies share a VIP, which follows a living nginx
+        nginx      two nginx proxies share a VIP, which follows a living nginx;
+                   then both serve, and one is drained without a broken download
         sites      two sites of two directors each, behind routers with BIRD;
                    a director dies, a site is drained, a site goes dark and returns
         kubernetes a real control plane; a Service is created, its pods are rolled, the master

@@ -8,13 +8,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The other classic picture: a VIP in front of two real nginx proxies, web01-03 behind them.
- * Nothing is forwarded by sluice. The VIP follows a living nginx, by the file that {@code sluice
- * init --program} writes.
+ * The other classic picture: a VIP in front of two real nginx proxies, web01-03 behind them. At
+ * first nothing is forwarded by sluice: the VIP follows a living nginx, by the file that {@code
+ * sluice init --program} writes. Then both machines serve ({@link BothServeDemo}).
  */
 final class ProxyDemo {
   private static final String VIP = DemoNetwork.VIP;
-  private static final int STEPS = 6;
+  private static final int STEPS = 7 + BothServeDemo.STEPS;
 
   /** Between two requests of the client, and until it gives one up. */
   private static final int PACE_MILLIS = 20;
@@ -52,30 +52,35 @@ final class ProxyDemo {
                nginx           nginx
                    '-- VIP .222 ---'
 
-        This command writes the file of both directors (docs/how-to/proxies.md):
+        There are two ways (docs/how-to/proxies.md). The first is a floating IP, which follows
+        a living nginx. This command writes the file of both directors:
         """);
     network.webs.forEach(web -> WebServer.start(web, 80, 0));
     proxies.add(proxy(network.director1));
     proxies.add(proxy(network.director2));
-    String configuration = init();
-    output.say("");
-    output.say(configuration.indent(4));
-    output.say("");
-    director1.configure(configuration);
-    director2.configure(configuration);
+    configure("floating", "--program nginx --port 80");
     // Neither is preferred, so the one that starts first keeps the VIP.
     director1.start().awaitMaster("web", VIP);
     director2.start();
     return network.hosts();
   }
 
-  private String init() {
+  private void configure(String way, String options) {
+    String configuration = init(way, options);
+    output.say("");
+    output.say(configuration.indent(4));
+    output.say("");
+    director1.configure(configuration);
+    director2.configure(configuration);
+  }
+
+  private String init(String way, String options) {
     String command =
-        "init --director director1=%s --director director2=%s --vip %s --program nginx --port 80"
-            .formatted(DemoNetwork.DIRECTOR1, DemoNetwork.DIRECTOR2, VIP);
+        "init --director director1=%s --director director2=%s --vip %s %s"
+            .formatted(DemoNetwork.DIRECTOR1, DemoNetwork.DIRECTOR2, VIP, options);
     output.say("");
     output.say("    sluice " + command);
-    Path file = lab.folder("init").resolve("sluice.conf");
+    Path file = lab.folder("init").resolve(way + ".conf");
     List<String> words = new ArrayList<>(List.of(command.split(" ", -1)));
     words.addAll(List.of("--key", file.resolveSibling("sync.key").toString(), file.toString()));
     String _ = director1.verb(words.toArray(String[]::new)).orThrow();
@@ -102,9 +107,13 @@ final class ProxyDemo {
     output.step(lab, "nginx hangs on director2: the VIP moves", () -> nginxHangs(probe));
     Probe.Summary all = probe.summary(Long.MIN_VALUE);
     output.step(lab, "nginx is down on both: the VIP stays", this::bothDown);
+    probe.kill();
+    if (output.step(lab, "The second way: the directors are also the servers", this::bothServe)) {
+      new BothServeDemo(lab, output, network.client, director1, proxies.getFirst()).run();
+    }
     int status = output.summary(STEPS);
     output.say(
-        "Until the last step, the client sent %d requests, and %d failed; its longest wait between two answers was %s."
+        "With the floating IP, until nginx was down on both, the client sent %d requests, and %d failed; its longest wait between two answers was %s."
             .formatted(all.requests(), all.failed(), DemoOutput.seconds(all.longestGap())));
     if (status != 0) {
       output.say(lab.logs(20));
@@ -182,6 +191,21 @@ final class ProxyDemo {
     return "director1 keeps the VIP";
   }
 
+  private String bothServe() {
+    List<Director> directors = List.of(director1, director2);
+    directors.forEach(director -> director.process().terminate(DEADLINE));
+    proxies.getLast().process().kill();
+    proxies.forEach(Nginx::restart);
+    output.note("both nginx are running again, unchanged. This command writes the other file:");
+    configure(
+        "both", "--server %s --server %s".formatted(DemoNetwork.DIRECTOR1, DemoNetwork.DIRECTOR2));
+    directors.forEach(Director::start);
+    director1.awaitMaster("web", VIP);
+    director2.awaitBackupOf("web", DemoNetwork.DIRECTOR1);
+    director1.awaitSuccessor();
+    return "director1 is MASTER, and forwards to both nginx";
+  }
+
   private void showStatus(Director director, String state) {
     director.awaitOutput("status", state);
     output.note("sluice status on %s: nginx  %s".formatted(director.host().name(), state));
@@ -216,8 +240,9 @@ final class ProxyDemo {
         server {
           listen 80;
           location / { proxy_pass http://webs; }
+          %s
         }
         """
-            .formatted(servers));
+            .formatted(servers, Downloads.location(host)));
   }
 }

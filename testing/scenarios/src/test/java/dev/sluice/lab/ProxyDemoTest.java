@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("rest")
 class ProxyDemoTest {
   @Test
-  void theAddressFollowsALivingNginx(Lab lab) {
+  void theAddressFollowsALivingNginxAndThenBothServe(Lab lab) {
     Requirements.nginx();
     var shown = new ByteArrayOutputStream();
     var output = new DemoOutput(new PrintStream(shown, true, StandardCharsets.UTF_8), false);

@@ -22,7 +22,8 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
- * {@code sluice drain real|service|director|machine|site [NAME] [--deadline 10m] [--then reset] [--wait]}.
+ * {@code sluice drain real|service|director|machine|site [NAME] [--deadline 10m] [--then reset]
+ * [--wait]}.
  */
 public final class DrainVerb implements Verb {
   private static final Duration PERIOD = Duration.ofSeconds(1);

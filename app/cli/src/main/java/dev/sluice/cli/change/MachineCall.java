@@ -109,11 +109,15 @@ public final class MachineCall {
     // would then last until drain_idle.
     int status = await(ServerWait.Until.DRAINED, servers, nanos == null ? null : begun + nanos);
     if (orderDirector(false, false, now) != ExitCode.OK) {
-      complain("the server is drained, but the director is not: repeat the command, or run " + UNDRAIN);
+      complain(
+          "the server is drained, but the director is not: repeat the command, or run " + UNDRAIN);
       return ExitCode.FAILED;
     }
     if (status == ExitCode.OK) {
-      say("this machine can be shut down; it stays drained until " + UNDRAIN + ", also after a reboot");
+      say(
+          "this machine can be shut down; it stays drained until "
+              + UNDRAIN
+              + ", also after a reboot");
     } else {
       complain("this machine stays drained until " + UNDRAIN);
     }
@@ -184,7 +188,9 @@ public final class MachineCall {
     return servers.stream().map(change).toList();
   }
 
-  /** Returns whether the daemon accepts the changes. A successful trial is shown only on request. */
+  /**
+   * Returns whether the daemon accepts the changes. A successful trial is shown only on request.
+   */
   private boolean changeServers(List<ServiceChange> changes, boolean trial) {
     String by = ServiceChangeCall.user(context) + verb + " machine'";
     ServiceChangesAnswer answer =

@@ -64,7 +64,8 @@ public final class ServiceChangeCall {
             .arity("0..1")
             .paramLabel("NAME")
             .type(String.class)
-            .description("a name, or an address with or without its port; none for director and machine")
+            .description(
+                "a name, or an address with or without its port; none for director and machine")
             .build());
     DirectorCall.declare(spec);
   }

@@ -34,7 +34,10 @@ public final class UndrainVerb implements Verb {
                 "end when the server has passed its checks and gets clients; exit status 3 if it does not by the deadline")
             .build());
     ServiceChangeCall.option(
-        spec, "TIME", "of a server or service: how long --wait waits; of a machine: how long the command waits (default: 2m)", "--deadline");
+        spec,
+        "TIME",
+        "of a server or service: how long --wait waits; of a machine: how long the command waits (default: 2m)",
+        "--deadline");
   }
 
   @Override

@@ -1,7 +1,5 @@
 package dev.sluice.cli.doctor;
 
-import dev.sluice.director.plan.ServicePlan;
-import dev.sluice.config.model.global.Cluster;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.cli.doctor.HostFacts.Device;
 import dev.sluice.cli.doctor.HostFacts.Subject;
@@ -9,10 +7,12 @@ import dev.sluice.config.Diagnostic;
 import dev.sluice.config.Diagnostic.Severity;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.diagnose.firewall.FirewallRule;
 import dev.sluice.diagnose.firewall.IneffectiveRule;
 import dev.sluice.diagnose.otherdaemons.OtherDaemons;
+import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.lvs.Permanent;

@@ -60,7 +60,8 @@ public final class DirectorCall {
     String kind = line.matchedPositionalValue(0, "");
     if (!kind.equals(KIND) && !kind.equals(SITE)) {
       if (line.hasMatchedOption(FORCE)) {
-        throw CommandException.usage(verb + ": " + FORCE + " is for a director, a machine or a site");
+        throw CommandException.usage(
+            verb + ": " + FORCE + " is for a director, a machine or a site");
       }
       return false;
     }

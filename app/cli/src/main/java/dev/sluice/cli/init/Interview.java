@@ -1,6 +1,5 @@
 package dev.sluice.cli.init;
 
-import java.util.Collections;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.RunSettings;
 import dev.sluice.config.model.global.Cluster;
@@ -12,6 +11,7 @@ import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;

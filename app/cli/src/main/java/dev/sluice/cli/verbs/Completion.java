@@ -1,7 +1,7 @@
 package dev.sluice.cli.verbs;
 
-import dev.sluice.cli.change.MachineCall;
 import dev.sluice.api.why.WhyAnswer;
+import dev.sluice.cli.change.MachineCall;
 import dev.sluice.cli.change.ServiceChangeCall;
 import dev.sluice.cli.handover.DirectorCall;
 import dev.sluice.cli.ipvsadm.IpvsadmCommand;
@@ -140,7 +140,8 @@ final class Completion {
     return switch (verb) {
       case "get" -> GetVerb.OBJECTS;
       case "why" -> WhyAnswer.KINDS;
-      case "drain", "undrain" -> List.of("real", "service", DirectorCall.KIND, MachineCall.KIND, DirectorCall.SITE);
+      case "drain", "undrain" ->
+          List.of("real", "service", DirectorCall.KIND, MachineCall.KIND, DirectorCall.SITE);
       case "maintenance", "set", "add", "remove" -> ServiceChangeCall.KINDS;
       case "reset" -> List.of("real", "service", "all");
       case "help" -> HelpVerb.topics();

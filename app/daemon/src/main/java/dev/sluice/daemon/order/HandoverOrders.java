@@ -1,10 +1,10 @@
 package dev.sluice.daemon.order;
 
-import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.Answer;
 import dev.sluice.api.Failure;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.RestartDrain;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
@@ -117,8 +117,7 @@ public final class HandoverOrders {
       return switch (result) {
         case Order.Failed(Failure failure) -> Answer.of(failure);
         case Order.Switched(SwitchoverAnswer answer) -> Answer.of(answer);
-        case Order.Drained(DirectorAnswer answer) ->
-            Answer.of(noted(answer, store(order, answer)));
+        case Order.Drained(DirectorAnswer answer) -> Answer.of(noted(answer, store(order, answer)));
       };
     } finally {
       waiting.remove(number);

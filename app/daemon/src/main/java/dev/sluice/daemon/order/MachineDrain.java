@@ -22,7 +22,9 @@ final class MachineDrain {
 
   /** Reads the file. */
   MachineDrain(Path path, Executor disk) {
-    file = StateFile.persistent(path, "drains of this machine", "rw-r--r--", Checksum.FIRST_LINE, disk);
+    file =
+        StateFile.persistent(
+            path, "drains of this machine", "rw-r--r--", Checksum.FIRST_LINE, disk);
     file.load(MachineDrain::parse)
         .ifPresent(stored -> {
           active = true;

@@ -132,7 +132,12 @@ public final class ChangeReader {
     in.refuseUnknown(DirectorOrder.class);
     var order =
         new DirectorOrder(
-            in.flag("back"), in.flag("force"), in.flag("waits"), in.flag("dry_run"), author(in), in.flag("survives_reboot"));
+            in.flag("back"),
+            in.flag("force"),
+            in.flag("waits"),
+            in.flag("dry_run"),
+            author(in),
+            in.flag("survives_reboot"));
     in.refuseUnread("a drain");
     return order;
   }

@@ -16,13 +16,19 @@ import org.jspecify.annotations.Nullable;
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record DirectorOrder(
-    boolean back, boolean force, boolean waits, boolean dryRun, @Nullable String by, @Nullable Boolean survivesReboot) {
+    boolean back,
+    boolean force,
+    boolean waits,
+    boolean dryRun,
+    @Nullable String by,
+    @Nullable Boolean survivesReboot) {
   public DirectorOrder {
     survivesReboot = Boolean.TRUE.equals(survivesReboot) ? survivesReboot : null;
   }
 
   /** One that a reboot ends. */
-  public DirectorOrder(boolean back, boolean force, boolean waits, boolean dryRun, @Nullable String by) {
+  public DirectorOrder(
+      boolean back, boolean force, boolean waits, boolean dryRun, @Nullable String by) {
     this(back, force, waits, dryRun, by, null);
   }
 

@@ -1,16 +1,16 @@
 package dev.sluice.plane.xdp;
 
-import dev.sluice.lvs.ServiceTable.Ports;
-import dev.sluice.lvs.ServiceTable.MarkRule;
-import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.config.model.forwarding.ForwardingMethod;
-import dev.sluice.lvs.ServiceTable.RealKey;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Force;
+import dev.sluice.lvs.ServiceTable.MarkRule;
+import dev.sluice.lvs.ServiceTable.Ports;
+import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.route.NextHops;
@@ -93,7 +93,8 @@ class LocalServerTest {
   /** Otherwise the wait would drop the packets of the sync link, and could not end. */
   @Test
   void aNatServerOfAllPortsGoesOnSendingWhileConnectionsAreAwaited() {
-    var server = new ServiceTable.Real(new RealKey(Rig.ip("203.0.113.1"), 0), 1, ForwardingMethod.NAT);
+    var server =
+        new ServiceTable.Real(new RealKey(Rig.ip("203.0.113.1"), 0), 1, ForwardingMethod.NAT);
     var service = new ServiceTable.Service(VirtualServer.Key.ofMark(9, 4), "rr", List.of(server));
     var vips = new ServiceTable.Prefix(Rig.ip("192.0.2.0"), 24);
     var rule = new MarkRule(9, 4, "", null, vips, null, Ports.ALL, Ports.ALL);

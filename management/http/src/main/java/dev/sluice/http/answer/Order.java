@@ -70,6 +70,7 @@ final class Order {
 
   private static DirectorOrder drain(Fields in, String by) {
     boolean back = in.flag("back");
-    return new DirectorOrder(back, in.flag("force"), in.flag("waits") || back, false, by, in.flag("survives_reboot"));
+    return new DirectorOrder(
+        back, in.flag("force"), in.flag("waits") || back, false, by, in.flag("survives_reboot"));
   }
 }

@@ -1,8 +1,8 @@
 package dev.sluice.config.model.service;
 
-import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.ConnectionLimits;
 import dev.sluice.config.model.forwarding.Forwarding;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.keyword.SetBy;
 import dev.sluice.linux.Addresses;
@@ -226,8 +226,7 @@ public record VirtualServer(
             && sorry.forwarding().method() == ForwardingMethod.DR)
         || realServers().stream()
             .anyMatch(real ->
-                real.address().equals(server)
-                    && real.forwarding().method() == ForwardingMethod.DR);
+                real.address().equals(server) && real.forwarding().method() == ForwardingMethod.DR);
   }
 
   /** Its servers, and for each source one that shows how those from there are configured. */

@@ -34,7 +34,11 @@ final class DirectorServerLint {
       diagnostics.lint(
           b.at,
           "director-as-nat-server",
-          "virtual_server " + b.label() + " uses NAT, and director " + withNat.get() + " is one of its real servers",
+          "virtual_server "
+              + b.label()
+              + " uses NAT, and director "
+              + withNat.get()
+              + " is one of its real servers",
           "as backup, a director answers clients directly instead of through the master, so its"
               + " connections fail unless you add routes for that",
           REMEDY);
@@ -45,7 +49,11 @@ final class DirectorServerLint {
             diagnostics.info(
                 b.at,
                 "director-as-fnat-server",
-                "virtual_server " + b.label() + " uses full NAT, and director " + director + " is one of its real servers",
+                "virtual_server "
+                    + b.label()
+                    + " uses full NAT, and director "
+                    + director
+                    + " is one of its real servers",
                 "the connections to a director's own server break when the VIP moves to or from"
                     + " that director",
                 "to keep them, " + REMEDY));
