@@ -75,8 +75,8 @@ class SitesFromOneFileTest {
     lab.await("north's routes", () -> TwoSites.nextHops(north.router()).size() == 2);
     // Only north's own router still sends clients to north's directors.
     assertBorrowing(north.router(), VIP);
+    endBorrowingWithABrokenTunnel();
     lab.await("all directors to get clients", sites::allCarry);
-    assertThatABrokenTunnelIsReported();
     probe = Probe.start(sites.client(), plan(VIP));
     awaitServedBy(north, south);
     // Their packets cross to the other site's servers in the drain, and after it.
@@ -112,6 +112,7 @@ class SitesFromOneFileTest {
     directors = sites.start(file);
     directors.getFirst().awaitMaster("web", north.address(10));
     assertBorrowing(sites.client(), north.address(10));
+    endBorrowing();
     var dns =
         new Gdnsd(sites, blocks("text").getFirst(), match("`(www \\d+ DYNA .*?)`").getFirst());
     probe = Probe.start(sites.client(), plan(NAME), dns::resolve);
@@ -141,7 +142,7 @@ class SitesFromOneFileTest {
     place.servers().forEach(server -> WebServer.start(server, 80, 0));
   }
 
-  /** South's servers answer north's clients, until north's own have started. */
+  /** South's servers answer north's clients while north's own are down. */
   private void assertBorrowing(Host client, String address) {
     awaitNorth("BORROWING");
     for (Director one : directors.subList(0, 2)) {
@@ -151,17 +152,21 @@ class SitesFromOneFileTest {
     Probe.Summary borrowed = Probe.sequence(client, address, 80, 20);
     assertThat(borrowed.failures()).isEmpty();
     assertThat(borrowed.perServer().keySet()).allMatch(server -> server.startsWith("south"));
+  }
+
+  private void endBorrowing() {
     serve(north);
     awaitNorth("SERVING");
     awaitHealth();
   }
 
-  /** North has no client at south's servers, and their checks pass all the time. */
-  private void assertThatABrokenTunnelIsReported() {
+  /** South's servers go back into reserve, where only a probe can notice the broken tunnel. */
+  private void endBorrowingWithABrokenTunnel() {
     Host server = south.servers().getFirst();
     server.exec(
         "nft",
         "add table ip wall; add chain ip wall in { type filter hook input priority 0; }; add rule ip wall in ip protocol 4 drop");
+    endBorrowing();
     awaitProblems(
         directors.getFirst(),
         "reserve_server_unusable: .* tunnel to 10.2.0.21 .in reserve. gets no reply.*");
@@ -176,10 +181,9 @@ class SitesFromOneFileTest {
             director.ask("status").get("problems").items().stream()
                 .map(problem -> problem.get("code").text() + ": " + problem.get("summary").text())
                 .collect(Collectors.joining("\n"));
-    // The tunnels are probed every 30 s.
     Await.until(
         "the problems '" + regex + "'",
-        Lab.PATIENCE.plusSeconds(45),
+        Lab.PATIENCE,
         () -> problems.get().matches(regex),
         problems);
   }
