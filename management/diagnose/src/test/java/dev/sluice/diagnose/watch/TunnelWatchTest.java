@@ -3,6 +3,8 @@ package dev.sluice.diagnose.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.diagnose.symptom.ProbeResult.Direct;
 import dev.sluice.diagnose.symptom.TunnelProbe.Target;
@@ -57,8 +59,12 @@ class TunnelWatchTest {
             "10.2.0.21 (in reserve) gets no reply",
             "realserver add 198.51.100.10 --tunnel",
             "IP protocol 4");
+    var life =
+        ProblemLifecycle.raised(
+            ProblemCode.RESERVE_SERVER_UNUSABLE, () -> watch.problems(Object::toString));
     reply = Direct.ANSWERS;
     assertThat(problemsAfter(5)).isEmpty();
+    life.assertEnded();
   }
 
   @Test

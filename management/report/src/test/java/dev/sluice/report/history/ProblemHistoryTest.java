@@ -8,6 +8,7 @@ import dev.sluice.api.problem.Subject;
 import dev.sluice.report.log.LogText;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class ProblemHistoryTest {
@@ -60,5 +61,18 @@ class ProblemHistoryTest {
     assertThat(events(2, DOWN)).containsExactly("problem service_down began (critical): refused");
     assertThat(events(3, DOWN)).isEmpty();
     assertThat(events(4)).hasSize(2).allMatch(text -> text.contains(" ended"));
+  }
+
+  @Test
+  void aProblemThatAnotherStandsForHasNotEnded() {
+    Problem peer =
+        ProblemCode.PEER_DOWN.of(Subject.of(Subject.Kind.PEER, "10.2.0.11"), "s1 is down");
+    Problem site =
+        ProblemCode.PEER_DOWN.of(Subject.of(Subject.Kind.SITE, "south"), "south is dark");
+    assertThat(events(1, peer)).hasSize(1);
+    history.hide(Set.of(peer.key()));
+    assertThat(events(2, site)).containsExactly("problem peer_down began (warning): south is dark");
+    history.hide(Set.of());
+    assertThat(events(3)).hasSize(2).allMatch(line -> line.contains("peer_down ended"));
   }
 }
