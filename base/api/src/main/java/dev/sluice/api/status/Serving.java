@@ -9,8 +9,7 @@ import dev.sluice.api.OpenEnum;
 public enum Serving implements OpenEnum {
   /**
    * The service is found by firewall mark, and its clients may come here. If its {@code match}
-   * lines name only addresses of which another director is master, it is {@link #STANDBY} or {@link
-   * #ELSEWHERE}.
+   * lines name only addresses of which another director is master, it is {@link #STANDBY}.
    */
   BY_MARK(true, true),
   /** A VRRP instance with the address is MASTER here. */

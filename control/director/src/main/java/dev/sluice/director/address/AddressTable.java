@@ -162,18 +162,15 @@ public final class AddressTable {
     return service.mark() != 0 ? servingByMark(service) : serving(service.address());
   }
 
-  /** A service by firewall mark is another director's if all of its addresses are. */
+  /**
+   * A service by firewall mark is another director's if all of its addresses are. The plane keeps
+   * forwarding it in every role, because it cannot ask the kernel's routing for such a service.
+   */
   private Serving servingByMark(VirtualServer.Key service) {
     List<Serving> states = of(service).stream().map(this::serving).toList();
-    if (states.isEmpty()
-        || !states.stream().allMatch(s -> s == Serving.STANDBY || s == Serving.ELSEWHERE)) {
-      return Serving.BY_MARK;
-    }
-    // The plane cannot ask the routing for such a service. So only an address that this machine
-    // has as a server takes the service out of the plane, and a virtual MAC does not.
-    HostAddresses known = host;
-    boolean isServer = known != null && !Collections.disjoint(known.local(), of(service));
-    return isServer && states.contains(Serving.ELSEWHERE) ? Serving.ELSEWHERE : Serving.STANDBY;
+    boolean elsewhere =
+        states.stream().allMatch(s -> s == Serving.STANDBY || s == Serving.ELSEWHERE);
+    return elsewhere && !states.isEmpty() ? Serving.STANDBY : Serving.BY_MARK;
   }
 
   /** The addresses to which a service's clients connect: see {@link MarkRules#addressesOf}. */
@@ -315,7 +312,6 @@ public final class AddressTable {
     HostAddresses known = host;
     InetAddress address = service.key().address();
     return known != null
-        && service.key().mark() == 0
         && !address.isLinkLocalAddress()
         && !known.local().contains(address)
         && !known.nowhere().contains(address)

@@ -245,7 +245,7 @@ class AddressTableTest {
     assertThat(inPlane().force()).isEqualTo(Force.ALWAYS);
 
     kernel(NONE, Set.of(VIP), NONE);
-    assertThat(inPlane().force()).as("the backup is a server").isEqualTo(Force.NEVER);
+    assertThat(inPlane().force()).as("with the VIP on lo").isEqualTo(Force.ALWAYS);
 
     director.become(VrrpState.MASTER);
     assertThat(director.view().serving(marked)).isEqualTo(Serving.BY_MARK);

@@ -8,7 +8,6 @@ import dev.sluice.config.PortRange;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.bpf.Jiffies;
-import dev.sluice.lvs.ServiceTable.Force;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.Ports;
 import dev.sluice.lvs.ServiceTable.Prefix;
@@ -106,9 +105,7 @@ final class WildcardServices {
       return bits;
     }
     if (s.key.mark() != 0) {
-      if (s.features.force() != Force.NEVER) {
-        marks.put(s.key, s.number);
-      }
+      marks.put(s.key, s.number);
     } else if (s.key.port() == 0) {
       bits |= Layout.FEATURE_PORTS;
     } else if (hasFtpPort(s.key) && s.persistence.timeoutSeconds() > 0) {
