@@ -349,6 +349,29 @@ class RecordsTest {
     });
   }
 
+  /** A scan finds the entry as it was before, but the record has made the peer's half open. */
+  @Test
+  void theEndOfAShortConnectionThatReusesAPortIsSent() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.DR));
+      ConnectionStore store = r.master.plane.connectionStore();
+      long _ = store.look();
+      long before = store.look();
+      for (int time : new int[] {1000, 1005}) {
+        r.master.plane.setClock(time);
+        r.backup.plane.setClock(time);
+        for (int flags : new int[] {SYN, ACK, FIN | ACK}) {
+          byte[] _ = r.forward(r.master, r.request(1, flags, 501));
+        }
+        assertThat(r.share()).hasSize(1);
+        long look = store.look();
+        var _ = r.backup.plane.connectionStore().enter(store.changed(before, 0).connections());
+        before = look;
+        assertThat(states(r.backup)).as("at %d s", time).containsExactly("FIN_WAIT");
+      }
+    });
+  }
+
   /** Its entry does not say which port of its server it goes to. */
   @ParameterizedTest
   @ValueSource(ints = {0, 21})

@@ -140,6 +140,13 @@ final class ConnectionChanges {
     };
   }
 
+  private static boolean isClosingTcp(ConnectionState state) {
+    return switch (state) {
+      case FIN_WAIT, CLOSE_WAIT, LAST_ACK, TIME_WAIT, CLOSE -> true;
+      default -> false;
+    };
+  }
+
   /** The lower half of a mark for an entry with this key and meta. */
   private static int said(long key, int meta) {
     long mixed = (key ^ key >>> 29) * 0x9e3779b97f4a7c15L;
@@ -272,9 +279,12 @@ final class ConnectionChanges {
     boolean unreported = false;
     // A template that was prolonged may have a time before its last report.
     boolean prolonged = changed && ConnectionState.of(state).template();
+    // The client may have opened and closed it again since the last look. Its record has then left
+    // a half-open entry at the peers, which only this report replaces.
+    boolean reused = changed && recorded && isClosingTcp(ConnectionState.of(state));
     if ((copied && !changed) || (over[state] && !known && !moving && !recorded)) {
       mark(way, look | TAKEN, says);
-    } else if (same && last != 0 && !prolonged) {
+    } else if (same && last != 0 && !prolonged && !reused) {
       unreported = !refresh(way, says, last, seen, timeout);
     } else {
       opened += known ? 0 : 1;
