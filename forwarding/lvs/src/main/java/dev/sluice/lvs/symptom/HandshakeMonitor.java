@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * flood) are no symptom as long as others are served: where only a part was completed before, more
  * must fail, or for a minute. For one server it is a symptom only when at the others' rate some
  * would have been completed. Many clients of whom hardly one repeats its SYN are no symptom either:
- * a client that waits for an answer repeats it.
+ * a client that waits for an answer repeats it. Where the servers' resets bypass the director, they
+ * are a symptom that is not significant.
  *
  * <p>Connections that hang count as load, so a scheduler such as {@code wlc} soon gives their
  * server no more of them. One is therefore enough for a symptom that is not significant: it is
@@ -225,6 +226,11 @@ public final class HandshakeMonitor {
                     && share.isSignificant(Math.min(overdue, whole.overdue(now)), now)));
     if (nobody) {
       found.add(sign(new Scope(service, method, tried, true), whole, true, now));
+    } else if (!method.translates()
+        && flood(whole.sum())
+        && share.isSignificant(Math.min(overdue, whole.overdue(now)), now)) {
+      // Resets that bypass the director look like a flood, too. Only a probe can confirm them.
+      found.add(sign(new Scope(service, method, tried, true), whole, false, now));
     }
     for (RealKey real : tried) {
       Server s = next.get(real);

@@ -236,6 +236,21 @@ class HandshakeMonitorTest {
     assertThat(judge.signs()).hasSize(1);
   }
 
+  /** A refused client does not repeat its SYN, and the director does not see the reset. */
+  @Test
+  void manyClientsThatDirectRoutingRefusesAreReportedIfAProbeConfirmsIt() {
+    method = ForwardingMethod.DR;
+    look();
+    for (int i = 0; i < 5; i++) {
+      a.fails(300);
+      b.fails(300);
+      look();
+    }
+    assertThat(judge.signs())
+        .singleElement()
+        .matches(sign -> sign.isConfirmed(true) && !sign.isConfirmed(false));
+  }
+
   /** The gateway is taken away while connections are open. */
   @Test
   void answersThatHaveEndedAreNone() {

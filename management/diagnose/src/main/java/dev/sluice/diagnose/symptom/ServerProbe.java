@@ -1,5 +1,6 @@
 package dev.sluice.diagnose.symptom;
 
+import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.diagnose.firewall.ClosedChain;
 import dev.sluice.diagnose.firewall.FirewallRule;
 import dev.sluice.diagnose.firewall.FirewallRules;
@@ -22,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Probes servers whose clients get no answer, to find the cause as far as this machine can see it.
@@ -46,9 +48,20 @@ public final class ServerProbe {
    *
    * @param port the server's port
    * @param direct whether it gets its packets by direct routing
+   * @param tunnel through which it gets its packets; null if it has none
    */
   public record Asked(
-      InetAddress server, int port, InetAddress vip, int servicePort, boolean direct) {}
+      InetAddress server,
+      int port,
+      InetAddress vip,
+      int servicePort,
+      boolean direct,
+      @Nullable Tunnel tunnel) {
+    /** A server that is not behind a tunnel. */
+    public Asked(InetAddress server, int port, InetAddress vip, int servicePort, boolean direct) {
+      this(server, port, vip, servicePort, direct, null);
+    }
+  }
 
   /**
    * Probes the servers, and returns a result for each.
@@ -97,11 +110,39 @@ public final class ServerProbe {
     } catch (SyscallException e) {
       LOG.log(System.Logger.Level.DEBUG, "cannot look at servers: {0}", e.getMessage());
     }
+    List<Asked> tunnelled = servers.stream().filter(a -> a.tunnel != null).toList();
+    if (!tunnelled.isEmpty()) {
+      refusingInTunnels(tunnelled, vips).forEach(a -> replies.put(a, ProbeResult.Direct.REFUSES));
+    }
     // A program that is dead refuses, too: only the server's own address tells the two apart.
     List<Asked> refusing =
         servers.stream().filter(a -> replies.get(a) == ProbeResult.Direct.REFUSES).toList();
     listening(refusing).forEach(a -> replies.put(a, ProbeResult.Direct.OWN_ADDRESS_ONLY));
     return replies;
+  }
+
+  /**
+   * The servers behind tunnels that refuse the VIP. Silence proves nothing there, because a
+   * firewall on the way may admit only the clients.
+   */
+  private static List<Asked> refusingInTunnels(Collection<Asked> servers, Set<InetAddress> vips) {
+    Map<TunnelProbe.Target, Asked> targets = new HashMap<>();
+    for (Asked a : servers) {
+      if (a.tunnel != null && a.servicePort != 0 && a.server.getClass() == a.vip.getClass()) {
+        targets.put(
+            new TunnelProbe.Target(a.server, a.tunnel, new InetSocketAddress(a.vip, a.servicePort)),
+            a);
+      }
+    }
+    try {
+      Map<TunnelProbe.Target, ProbeResult.Direct> results =
+          TunnelProbe.probe(targets.keySet(), vips);
+      targets.keySet().removeIf(target -> results.get(target) != ProbeResult.Direct.REFUSES);
+      return List.copyOf(targets.values());
+    } catch (IOException | SyscallException e) {
+      LOG.log(System.Logger.Level.DEBUG, "cannot probe through tunnels: {0}", e.getMessage());
+      return List.of();
+    }
   }
 
   /** Those that take a connection to the service's port at their own address. */

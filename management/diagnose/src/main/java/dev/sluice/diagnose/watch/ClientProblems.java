@@ -115,6 +115,19 @@ final class ClientProblems {
     open.entrySet().removeIf(e -> ends(e.getKey(), e.getValue(), plane, names));
   }
 
+  /**
+   * Clears servers that accept connections again. A scheduler such as {@code wlc} may send them no
+   * client until the refused connections have expired, so their counters would show it much later.
+   */
+  void onRestarted(Symptom.Scope servers) {
+    Open problem = open.get(new Key(ProblemCode.CLIENTS_UNANSWERED, servers.service(), null));
+    if (problem != null) {
+      // Only the first server of a symptom is probed.
+      problem.suspects.clearIf(servers.servers().getFirst()::equals);
+      problem.seenAt = Math.min(problem.seenAt, updatedAt - RECOVERY_NANOS);
+    }
+  }
+
   private void onSymptom(ActiveSymptom active, NameLookup names, long now) {
     Symptom sign = active.sign();
     Symptom.Scope scope = ClientSymptoms.scope(sign);

@@ -2,6 +2,7 @@ package dev.sluice.diagnose.watch;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
 import dev.sluice.diagnose.symptom.DropVerdict;
@@ -58,6 +59,10 @@ final class ClientSymptoms {
   private LinkProbe.Answer around = LinkProbe.Answer.NONE;
 
   private ServiceTable table = ServiceTable.empty();
+  private Map<VirtualServer.Key, ServiceTable.Service> services = Map.of();
+
+  /** The symptoms that ended in the last {@link #look} because their server listens again. */
+  private final List<Symptom.Scope> restarted = new ArrayList<>();
 
   /** Services whose judges are observing something. */
   private final Set<VirtualServer.Key> watched = new HashSet<>();
@@ -219,13 +224,14 @@ final class ClientSymptoms {
       return;
     }
     table = holds;
-    Set<VirtualServer.Key> services =
-        holds.services().stream().map(ServiceTable.Service::key).collect(Collectors.toSet());
-    judges.keySet().retainAll(services);
-    addedAt.keySet().retainAll(services);
-    services.stream().filter(fromCluster).forEach(key -> addedAt.putIfAbsent(key, now));
-    watched.retainAll(services);
-    proved.removeIf(way -> !services.contains(way.service));
+    services =
+        holds.services().stream().collect(Collectors.toMap(ServiceTable.Service::key, s -> s));
+    Set<VirtualServer.Key> keys = services.keySet();
+    judges.keySet().retainAll(keys);
+    addedAt.keySet().retainAll(keys);
+    keys.stream().filter(fromCluster).forEach(key -> addedAt.putIfAbsent(key, now));
+    watched.retainAll(keys);
+    proved.removeIf(way -> !keys.contains(way.service));
     concerned = concerned();
   }
 
@@ -356,6 +362,7 @@ final class ClientSymptoms {
   }
 
   private void tell(@Nullable Plane plane, List<Symptom> found, long now) {
+    restarted.clear();
     if (found.isEmpty() && standing.isEmpty()) {
       return;
     }
@@ -370,6 +377,11 @@ final class ClientSymptoms {
       boolean failing = scope != null && down.test(scope);
       ProbeResult known = reply == null && before != null ? before.scene().reply() : reply;
       if (!sign.isConfirmed(failing || (known != null && known.showsFault()))) {
+        if (scope != null
+            && before != null
+            && before.scene().reply() == ProbeResult.Direct.REFUSES) {
+          restarted.add(scope);
+        }
         continue;
       }
       if (before == null) {
@@ -406,12 +418,25 @@ final class ClientSymptoms {
     return inquiries.of(asked(scope), now);
   }
 
-  private static ServerProbe.Asked asked(Symptom.Scope scope) {
+  private ServerProbe.Asked asked(Symptom.Scope scope) {
     RealKey server = scope.servers().getFirst();
     VirtualServer.Key service = scope.service();
     int port = server.port() == 0 ? service.port() : server.port();
     boolean direct = scope.method() == ForwardingMethod.DR;
-    return new ServerProbe.Asked(server.address(), port, service.address(), service.port(), direct);
+    Tunnel tunnel = scope.method() == ForwardingMethod.TUN ? tunnel(service, server) : null;
+    return new ServerProbe.Asked(
+        server.address(), port, service.address(), service.port(), direct, tunnel);
+  }
+
+  private @Nullable Tunnel tunnel(VirtualServer.Key key, RealKey server) {
+    ServiceTable.Service service = services.get(key);
+    return service == null
+        ? null
+        : service.reals().stream()
+            .filter(real -> real.key().equals(server))
+            .map(ServiceTable.Real::tunnel)
+            .findFirst()
+            .orElse(null);
   }
 
   private NetworkContext scene(@Nullable Plane plane, Symptom sign) {
@@ -422,6 +447,11 @@ final class ClientSymptoms {
     InetAddress client = plane == null ? null : plane.waitingClient(scope.service());
     return NetworkContext.of(
         scope.servers().getFirst().address(), client, settingThatDrops.apply(scope));
+  }
+
+  /** The servers whose symptom has just ended because they no longer refuse the probe. */
+  List<Symptom.Scope> restarted() {
+    return List.copyOf(restarted);
   }
 
   /** The present symptoms. */

@@ -22,6 +22,9 @@ final class ServerInquiries {
   /** Interval of probes of a server. */
   private static final long PERIOD_NANOS = 15 * SECOND;
 
+  /** The same while it refuses, which takes no time to find out and ends with a restart. */
+  private static final long REFUSING_PERIOD_NANOS = 3 * SECOND;
+
   /** Longest wait for the first result. */
   private static final long PATIENCE_NANOS = 8 * SECOND;
 
@@ -62,7 +65,8 @@ final class ServerInquiries {
     List<Asked> due = new ArrayList<>();
     if (!looking) {
       states.forEach((about, s) -> {
-        if (due.size() < MOST && now - s.lookedAt >= PERIOD_NANOS) {
+        long period = s.reply == ProbeResult.Direct.REFUSES ? REFUSING_PERIOD_NANOS : PERIOD_NANOS;
+        if (due.size() < MOST && now - s.lookedAt >= period) {
           due.add(about);
         }
       });

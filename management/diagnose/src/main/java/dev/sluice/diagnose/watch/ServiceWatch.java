@@ -111,6 +111,7 @@ public final class ServiceWatch {
     if (signs.look(plane, view.inForce(), now)) {
       director.accept(new Input.Looping(signs.looping()));
     }
+    signs.restarted().forEach(clients::onRestarted);
     clients.update(signs.standing(), plane, now);
     replies.update(plane);
     drops.log(() -> problems(plane));
