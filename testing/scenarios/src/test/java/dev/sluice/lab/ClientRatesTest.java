@@ -57,6 +57,24 @@ class ClientRatesTest {
   }
 
   @Test
+  void aDeadServerBehindATunnelIsFoundWithoutACheck(Lab lab) {
+    var pair = new DirectorPair(lab, Requirements.sluice());
+    Host server = pair.server("web01", DirectorPair.FIRST_SERVER);
+    TunnelEnd.start(server);
+    pair.a.configure(
+        ConfigBlocks.instance(150, "0.2", VIP + "/24")
+            + ConfigBlocks.service(VIP, "TUN", "", DirectorPair.FIRST_SERVER));
+    pair.a.start().awaitMaster("web", VIP);
+    Probe.start(pair.client, new Probe.Plan(VIP, 80, "/", 100, 500, 0));
+
+    var problems = new LiveProblems(pair.a);
+    Problem problem =
+        problems.awaitRaised(ProblemCode.CLIENTS_UNANSWERED, "nothing listens on port 80");
+    WebServer.start(server, 80, 0);
+    problems.awaitEnded(problem);
+  }
+
+  @Test
   void ratesAreTheSameOnBothDirectorsThroughFaultsAndASwitchover(Lab lab) {
     var pair = new DirectorPair(lab, Requirements.sluice());
     Host first = pair.server("web01", DirectorPair.FIRST_SERVER);
@@ -82,7 +100,7 @@ class ClientRatesTest {
     awaitAllServed(pair);
 
     pair.a.awaitSuccessor();
-    pair.a.verb("switchover").orThrow();
+    pair.a.verb("switchover", "web").orThrow();
     pair.b.awaitMaster("web", VIP);
     configure(pair, "allow 203.0.113.0/24");
     pair.b.reload();

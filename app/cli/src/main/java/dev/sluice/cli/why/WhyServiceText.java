@@ -95,7 +95,7 @@ final class WhyServiceText {
           case UNANSWERED ->
               s.protocol().equals("udp") && s.mode().equals("NAT")
                   ? "no answer comes back through the director: check that the servers listen, and that their gateway to the clients is the director"
-                  : "either the servers' replies do not reach the clients, or the attempts come from a scan or a flood; 'sluice trace' shows the packets";
+                  : "a server does not listen, its replies do not reach the clients, or the attempts come from a scan or a flood; 'sluice trace' shows the packets";
           case OTHER -> "'sluice trace' shows the verdict of each dropped packet";
         };
     return s.isLeftToPeers() ? advice + " (on the director that has the address)" : advice;
