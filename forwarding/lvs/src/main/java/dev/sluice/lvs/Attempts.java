@@ -9,7 +9,8 @@ import java.util.Map;
  * @param completed handshakes that clients completed, also of connections that were opened earlier
  * @param refused handshakes that a server reset, and ICMP errors that a server sent for UDP
  * @param pending at the end of the interval, handshakes that may still be completed in time
- * @param replies packets of the servers that passed the director, other than ICMP errors
+ * @param replies packets of the servers other than ICMP errors, at most one for each new connection
+ *     of the same server
  * @param drops dropped packets by verdict; verdicts without drops are missing
  */
 public record Attempts(

@@ -34,6 +34,11 @@ public interface InspectedPlane {
     return null;
   }
 
+  /** Whether the last tick had no {@link #attempts} yet, so that a later one will include them. */
+  default boolean areAttemptsLate() {
+    return false;
+  }
+
   /** Entries that the connection table has room for. */
   default long connectionTableSize() {
     return 0;

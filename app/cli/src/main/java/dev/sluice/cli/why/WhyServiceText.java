@@ -292,8 +292,10 @@ final class WhyServiceText {
     if (counts.unverified() > 0) {
       return ": sluice cannot see whether its clients are served";
     }
-    return why.ratesLack() != null && s.isLeftToPeers()
-        ? ": this director cannot see whether its clients are served"
+    // Without connection sync no peer is known, so none is named as missing.
+    boolean hasNoClients = rates == null || rates.recent().attempts() == 0;
+    return s.isLeftToPeers() && (hasNoClients || why.ratesLack() != null)
+        ? ": this director cannot tell whether its clients are served"
         : null;
   }
 }

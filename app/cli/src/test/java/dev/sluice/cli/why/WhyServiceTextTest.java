@@ -138,6 +138,7 @@ class WhyServiceTextTest {
   @Test
   void whereItsClientsGoIsSaid() {
     assertThat(why("up", "standby"))
+        .doesNotContain("no sign")
         .contains("this director does not serve it")
         .contains("192.0.2.1 is not MASTER here");
     assertThat(why("up", "absent")).contains("neither a device nor a VRRP instance has 192.0.2.1");

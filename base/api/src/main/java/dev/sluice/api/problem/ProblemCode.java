@@ -59,7 +59,7 @@ public enum ProblemCode {
       "fix the cause that the kernel gives; sluice keeps trying"),
   CLIENTS_UNANSWERED(
       CRITICAL,
-      "Servers pass their checks or have none, but the connections of clients are refused or never completed, or UDP flows through NAT get no reply. It is critical only while clients fail, and ends within 10 s after the servers serve them again.",
+      "Servers pass their checks or have none, but the connections of clients are refused or never completed, or UDP flows through NAT no longer get replies. It is critical only while clients fail, and ends within 10 s after the servers serve them again.",
       "follow the steps of 'sluice why service ADDRESS'"),
   SERVER_LOOPS(
       CRITICAL,
@@ -153,6 +153,10 @@ public enum ProblemCode {
       WARNING,
       "A server with direct routing is not on a network of this director.",
       "use lb_kind TUN or NAT for it, or move it to this network"),
+  UDP_REPLIES_MISSING(
+      WARNING,
+      "The new flows of a UDP service with NAT get no reply, and no client was served just before. The replies may bypass the director, the protocol may have none, or the servers may ignore a scan.",
+      "make the director the servers' gateway to the clients, or use 'lb_kind FNAT'; if the protocol has no replies, add 'ops' to the virtual_server"),
   PACKETS_DROPPED(
       WARNING,
       "This director keeps dropping packets of a service, and the configuration does not ask for that. The message names the verdict. It ends 6 s after the last drop, or up to 30 s after it if the drops were rare.",

@@ -135,7 +135,7 @@ public final class XdpPlane implements Plane {
   /** Counts tables and changes of timeouts, after which entries may expire sooner. */
   private long revision;
 
-  private Map<VirtualServer.Key, Attempts> attempts = Map.of();
+  private boolean attemptsLate;
 
   private Translation firewall = Translation.NONE;
   private boolean closed;
@@ -523,7 +523,12 @@ public final class XdpPlane implements Plane {
 
   @Override
   public Map<VirtualServer.Key, Attempts> attempts() {
-    return attempts;
+    return attemptsLate ? Map.of() : sweep.activity().attempts();
+  }
+
+  @Override
+  public boolean areAttemptsLate() {
+    return attemptsLate;
   }
 
   @Override
@@ -640,7 +645,7 @@ public final class XdpPlane implements Plane {
   @Override
   public void tick() {
     var next = new Sweep.Settings(settings.timeoutsByState().clone(), settings.defend(), revision);
-    attempts = Map.of(); // a late sweep publishes nothing in this tick
+    attemptsLate = true; // until a sweep publishes its results
     sweeper.tick(() -> sweep(next), this::swept);
     full.tick();
     tracer.tick();
@@ -688,7 +693,7 @@ public final class XdpPlane implements Plane {
 
   private void swept() {
     sweep.publish();
-    attempts = sweep.activity().attempts();
+    attemptsLate = false;
     int now = clock.now();
     int handshake = settings.timeoutsByState()[ConnectionState.SYN_RECV.number()];
     floods.tick(

@@ -159,6 +159,24 @@ class AttemptsTest {
   }
 
   @Test
+  void thePacketsOfOneServerDoNotAnswerTheClientsOfAnother() {
+    with(
+        List.of(NAT),
+        (r, _) -> {
+          r.serve(2);
+          r.tick();
+          Segment first = r.forward(r.syn(1000));
+          r.forward(r.syn(1001));
+          for (int i = 0; i < 5; i++) {
+            r.forward(acceptance(first));
+          }
+          assertThat(nextSecond(r))
+              .extracting(Attempts::opened, Attempts::replies)
+              .containsExactly(2L, 1L);
+        });
+  }
+
+  @Test
   void aSynWithoutAServerIsADrop() {
     with(
         List.of(DR),

@@ -92,6 +92,7 @@ final class ClientSymptoms {
   private final Predicate<Symptom.Scope> down;
 
   private final Function<ServiceTable.Service, Set<RealKey>> takenOut;
+  private final Predicate<Symptom> contradicted;
 
   /** Whether a service's servers are the nodes or pods of Kubernetes. */
   private final Predicate<VirtualServer.Key> fromCluster;
@@ -112,6 +113,7 @@ final class ClientSymptoms {
       ServerInquiries inquiries,
       Predicate<Symptom.Scope> down,
       Function<ServiceTable.Service, Set<RealKey>> takenOut,
+      Predicate<Symptom> contradicted,
       Predicate<VirtualServer.Key> fromCluster,
       OwnDrops drops,
       Function<Symptom.Scope, @Nullable String> settingThatDrops,
@@ -121,6 +123,7 @@ final class ClientSymptoms {
     this.names = names;
     this.down = down;
     this.takenOut = takenOut;
+    this.contradicted = contradicted;
     this.fromCluster = fromCluster;
     this.inquiries = inquiries;
   }
@@ -369,6 +372,9 @@ final class ClientSymptoms {
     var next = new LinkedHashMap<Object, ActiveSymptom>();
     for (Symptom sign : found) {
       ActiveSymptom before = standing.get(sign.subject());
+      if (before == null && contradicted.test(sign)) {
+        continue;
+      }
       ProbeResult reply = reply(sign, now);
       if (reply == null && before == null) {
         continue; // it is reported with its cause, in a moment

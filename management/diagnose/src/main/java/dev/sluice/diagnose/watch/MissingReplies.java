@@ -2,6 +2,7 @@ package dev.sluice.diagnose.watch;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.ClientCounts;
 import dev.sluice.api.status.ClientRates;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
@@ -49,6 +50,9 @@ final class MissingReplies {
   private static final class Episode {
     final long firstSecond;
 
+    /** Whether clients were served in the minute before the episode. */
+    final boolean servedBefore;
+
     /** The counters of the servers when the episode began. */
     final Map<RealKey, Plane.Counters> before;
 
@@ -60,7 +64,8 @@ final class MissingReplies {
     /** The servers that have had clients during the episode and sent nothing. */
     List<RealKey> silent = List.of();
 
-    Episode(long firstSecond, Map<RealKey, Plane.Counters> before) {
+    Episode(long firstSecond, Map<RealKey, Plane.Counters> before, boolean servedBefore) {
+      this.servedBefore = servedBefore;
       this.firstSecond = firstSecond;
       this.before = before;
     }
@@ -81,7 +86,12 @@ final class MissingReplies {
       if (traffic.isJudgedByReplies(service)
           && !episodes.containsKey(service)
           && isSevere(traffic.recent(service, 1))) {
-        episodes.put(service, new Episode(traffic.seconds(), servers(plane, service)));
+        episodes.put(
+            service,
+            new Episode(
+                traffic.seconds(),
+                servers(plane, service),
+                traffic.recent(service, QUIET_SECONDS).served() > 0));
       }
     }
     episodes.entrySet().removeIf(entry -> !advance(entry.getKey(), entry.getValue(), plane));
@@ -100,7 +110,7 @@ final class MissingReplies {
       if (episode.reported) {
         LOG.log(
             System.Logger.Level.INFO,
-            "{0}: clients_unanswered has ended",
+            "{0}: clients no longer fail for lack of replies",
             view.names().label(service));
       }
       return false;
@@ -173,8 +183,9 @@ final class MissingReplies {
     ClientCounts counts = episode.counts;
     boolean udp = service.protocol() == Protocol.UDP;
     boolean refused = counts.refused() > counts.unanswered();
-    // A UDP service that has never replied may have a protocol without replies.
-    boolean mayBeOneWay = udp && counts.refused() == 0 && traffic.total(service).served() == 0;
+    // Silence alone may be a protocol without replies, or a scan of an idle service.
+    boolean mayBeOneWay =
+        udp && counts.refused() == 0 && counts.served() == 0 && !episode.servedBefore;
     long seconds = traffic.seconds() - episode.firstSecond + 1;
     String summary =
         "%s: %d of %d %s in the last %s %s%s"
@@ -186,12 +197,13 @@ final class MissingReplies {
                 seconds < 120 ? seconds + " s" : seconds / 60 + " min",
                 refused ? "were refused by the servers" : "got no answer through this director",
                 refused ? "" : silentServers(service, episode.silent, names));
-    return ProblemCode.CLIENTS_UNANSWERED
-        .of(names.subject(service), summary, remedy(service, refused, mayBeOneWay))
-        .criticalIf(
-            !mayBeOneWay
-                && traffic.isFailing(service)
-                && ClientProblems.getsClients(view, service));
+    Subject subject = names.subject(service);
+    String remedy = remedy(service, refused, mayBeOneWay);
+    return mayBeOneWay
+        ? ProblemCode.UDP_REPLIES_MISSING.of(subject, summary, remedy)
+        : ProblemCode.CLIENTS_UNANSWERED
+            .of(subject, summary, remedy)
+            .criticalIf(traffic.isFailing(service) && ClientProblems.getsClients(view, service));
   }
 
   private static String silentServers(

@@ -32,11 +32,13 @@ final class ServiceTraffic {
    * Takes what the plane has counted in one second. Must be called each second until it returns
    * false.
    *
+   * @param attempts null if the plane has not counted in this second, which decides no outcome
    * @return whether the history has attempts, or outcomes are still to come
    */
-  boolean record(long second, Attempts attempts, Visibility now) {
+  boolean record(long second, @Nullable Attempts attempts, Visibility now) {
     visibility = now;
-    ClientCounts counts = forwarded(attempts).plus(dropped(attempts.drops()));
+    ClientCounts counts =
+        attempts == null ? ClientCounts.NONE : forwarded(attempts).plus(dropped(attempts.drops()));
     boolean any = counts.attempts() > 0;
     if (any) {
       total = total.plus(counts);
@@ -59,7 +61,11 @@ final class ServiceTraffic {
       case HANDSHAKES -> decide(attempts, attempts.completed(), 0, attempts.pending());
       // Replies are not counted by flow, so each one stands for a flow that waits for its first.
       case REPLIES ->
-          decide(attempts, Math.min(undecided, attempts.replies()), 0, attempts.opened());
+          decide(
+              attempts,
+              Math.clamp(undecided - attempts.refused(), 0, attempts.replies()),
+              0,
+              attempts.opened());
       case IPVS_NAT ->
           decide(attempts, 0, attempts.replies() > 0 ? undecided : 0, attempts.opened());
       case SYN_PROXY -> decide(attempts, attempts.completed(), 0, attempts.opened());

@@ -77,6 +77,7 @@ public final class ServiceWatch {
             new ServerInquiries(core, asked -> ServerProbe.at(asked, vips)),
             scope -> view.failedOpen(scope.service()).containsAll(scope.servers()),
             service -> ClientProblems.takenOut(view, service),
+            traffic::contradicts,
             view::isFromCluster,
             drops::explaining,
             obstacles::settingThatDrops,

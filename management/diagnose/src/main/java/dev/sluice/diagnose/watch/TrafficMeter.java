@@ -8,6 +8,7 @@ import dev.sluice.director.plan.NameLookup;
 import dev.sluice.lvs.Attempts;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.symptom.Symptom;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +45,7 @@ public final class TrafficMeter {
   private final Map<VirtualServer.Key, Long> removedAt = new HashMap<>();
 
   /** For a plane that has only counters: their values at the last sample. */
-  private final Map<VirtualServer.Key, Plane.Counters> counters = new HashMap<>();
+  private final Map<VirtualServer.Key, Plane.ServiceCounters> counters = new HashMap<>();
 
   private ServiceTable table = ServiceTable.empty();
   private Map<VirtualServer.Key, ServiceTable.Service> services = Map.of();
@@ -70,6 +72,7 @@ public final class TrafficMeter {
         active.add(key);
       }
     });
+    boolean late = plane != null && plane.areAttemptsLate();
     active.removeIf(key -> {
       ServiceTraffic traffic = Objects.requireNonNull(all.get(key));
       ServiceTable.Service service = services.get(key);
@@ -77,7 +80,8 @@ public final class TrafficMeter {
           service == null || plane == null
               ? traffic.visibility()
               : visibility(service, plane.isProxying(key));
-      return !traffic.record(seconds, attempts.getOrDefault(key, Attempts.NONE), visibility);
+      return !traffic.record(
+          seconds, late ? null : attempts.getOrDefault(key, Attempts.NONE), visibility);
     });
     removedAt
         .entrySet()
@@ -125,17 +129,31 @@ public final class TrafficMeter {
     }
     Map<VirtualServer.Key, Attempts> derived = new HashMap<>();
     for (Plane.ServiceCounters service : plane.sampledCounters(plane.changedServices())) {
-      Plane.Counters now = service.counters();
-      Plane.Counters before = counters.put(service.key(), now);
+      Plane.ServiceCounters before = counters.put(service.key(), service);
       // The first counters may be older than this daemon, and 'ipvsadm -Z' resets them.
-      if (before != null && now.connections() >= before.connections()) {
-        long replies = Math.max(0, now.outPackets() - before.outPackets());
+      long opened =
+          before == null ? -1 : service.counters().connections() - before.counters().connections();
+      if (before != null && opened >= 0) {
         derived.put(
-            service.key(),
-            new Attempts(now.connections() - before.connections(), 0, 0, 0, replies, Map.of()));
+            service.key(), new Attempts(opened, 0, 0, 0, replies(before, service), Map.of()));
       }
     }
     return derived;
+  }
+
+  /**
+   * As {@link Attempts#replies}. A connection from the end of the last second may be answered, too.
+   */
+  private static long replies(Plane.ServiceCounters before, Plane.ServiceCounters now) {
+    Map<ServiceTable.RealKey, Plane.Counters> earlier = new HashMap<>();
+    before.reals().forEach(real -> earlier.put(real.key(), real.counters()));
+    long replies = 0;
+    for (Plane.RealCounters real : now.reals()) {
+      Plane.Counters then = earlier.getOrDefault(real.key(), Plane.Counters.NONE);
+      long opened = Math.max(0, real.counters().connections() - then.connections());
+      replies += Math.clamp(real.counters().outPackets() - then.outPackets(), 0, opened + 1);
+    }
+    return replies;
   }
 
   /** The number of samples so far, which is the clock of all totals. */
@@ -202,6 +220,34 @@ public final class TrafficMeter {
       age++;
     }
     return false;
+  }
+
+  /**
+   * Whether the completed handshakes contradict a symptom that no client of a service is served.
+   * The symptom follows from the half-open entries, which include copies of a peer's.
+   */
+  boolean contradicts(Symptom symptom) {
+    Symptom.Tried tried =
+        switch (symptom) {
+          case Symptom.Unanswered s when s.scope().all() -> s.tried();
+          case Symptom.Unfinished s when s.scope().all() -> s.tried();
+          default -> null;
+        };
+    Symptom.Scope scope = ClientSymptoms.scope(symptom);
+    if (tried == null || scope == null) {
+      return false;
+    }
+    int span =
+        Math.clamp(
+            TimeUnit.NANOSECONDS.toSeconds(tried.nanos()), 1, TrafficReport.MAX_HISTORY_SECONDS);
+    ClientCounts counts = recent(scope.service(), span);
+    // The last failures outlast the last successes in the history, so old ones alone prove nothing.
+    return counts.served() >= notCompleted(counts)
+        || notCompleted(recent(scope.service(), FAILING_SECONDS)) == 0;
+  }
+
+  private static long notCompleted(ClientCounts counts) {
+    return counts.refused() + counts.unanswered() + counts.unverified();
   }
 
   /** Whether the outcomes of a service with recent attempts follow from its servers' replies. */

@@ -47,6 +47,7 @@ class ClientProblemsTest {
   private long noPort;
   private long second;
   private long sampledOpened;
+  private long hiddenByCopies;
   private long sampledCompleted;
 
   /** The probes' results never arrive, so the counters alone decide. */
@@ -55,6 +56,7 @@ class ClientProblemsTest {
           new ServerInquiries(_ -> {}, _ -> Map.of()),
           _ -> false,
           service -> ClientProblems.takenOut(director.view(), service),
+          symptom -> this.traffic.contradicts(symptom),
           _ -> false,
           (_, _) -> this.dropped,
           _ -> null,
@@ -72,6 +74,7 @@ class ClientProblemsTest {
                     case "changedServices" -> Set.of(WEB);
                     case "handshakes" -> Map.of(WEB, totals());
                     case "isProxying" -> false;
+                    case "areAttemptsLate" -> false;
                     case "attempts" -> Map.of(WEB, attempts());
                     case "warnings" -> warnings;
                     default -> null;
@@ -109,7 +112,7 @@ class ClientProblemsTest {
   /** What the servers have counted since the last call. A new handshake is pending for a second. */
   private Attempts attempts() {
     long opened = one.opened + two.opened - sampledOpened;
-    long completed = one.completed + two.completed - sampledCompleted;
+    long completed = one.completed + two.completed + hiddenByCopies - sampledCompleted;
     sampledOpened += opened;
     sampledCompleted += completed;
     return new Attempts(opened, completed, 0, opened, 0, Map.of());
@@ -276,6 +279,19 @@ class ClientProblemsTest {
     var life = firstServerFails();
     secondServerServes(8);
     assertStands(life, Severity.WARNING);
+  }
+
+  /**
+   * After a short time as master, the next master's half-open entries offset our completed ones.
+   */
+  @Test
+  void halfOpenCopiesOfAPeerAreNoFailedClients() {
+    one.fails(40);
+    two.fails(35);
+    hiddenByCopies = 74;
+    pass(90);
+    assertThat(watch.problems()).isEmpty();
+    assertThat(journal).isEmpty();
   }
 
   @Test

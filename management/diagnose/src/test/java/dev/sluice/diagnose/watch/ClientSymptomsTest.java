@@ -51,6 +51,7 @@ class ClientSymptomsTest {
               core::add, asked -> asked.stream().collect(Collectors.toMap(a -> a, _ -> probe))),
           _ -> false,
           _ -> Set.of(),
+          _ -> false,
           _ -> fromCluster,
           (_, _) -> null,
           _ -> null,

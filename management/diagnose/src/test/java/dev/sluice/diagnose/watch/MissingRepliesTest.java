@@ -41,6 +41,7 @@ class MissingRepliesTest {
               new Class<?>[] {Plane.class},
               (_, method, _) ->
                   switch (method.getName()) {
+                    case "areAttemptsLate" -> false;
                     case "attempts" -> Map.of(VPN, attempts);
                     case "isProxying" -> false;
                     case "sampledCounters" ->
@@ -105,14 +106,15 @@ class MissingRepliesTest {
   }
 
   @Test
-  void aServiceThatHasNeverRepliedIsAWarningBecauseItMayBeOneWay() {
+  void silenceOfAnIdleServiceHasItsOwnWarningBecauseItMayBeOneWayOrAScan() {
+    pass(1, 1, 1, 0);
+    pass(120, Attempts.NONE);
     pass(5, 10, 0, 0);
-    assertThat(problems())
-        .singleElement()
-        .satisfies(problem -> {
-          assertThat(problem.severity()).isEqualTo(Severity.WARNING);
-          assertThat(problem.remedy()).contains("gateway", "'ops'");
-        });
+    var life = raised(ProblemCode.UDP_REPLIES_MISSING, this::problems);
+    assertThat(problems()).hasSize(1);
+    assertThat(life.problem().remedy()).contains("gateway", "'ops'");
+    pass(7, 10, 10, 0);
+    life.assertEnded();
   }
 
   @Test

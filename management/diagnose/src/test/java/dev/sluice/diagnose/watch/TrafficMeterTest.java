@@ -35,6 +35,7 @@ class TrafficMeterTest {
   private @Nullable Map<VirtualServer.Key, Attempts> attempts = Map.of();
   private Plane.Counters counters = Plane.Counters.NONE;
   private boolean proxying;
+  private boolean late;
 
   private final Plane plane =
       (Plane)
@@ -43,11 +44,16 @@ class TrafficMeterTest {
               new Class<?>[] {Plane.class},
               (_, method, _) ->
                   switch (method.getName()) {
+                    case "areAttemptsLate" -> late;
                     case "attempts" -> attempts;
                     case "isProxying" -> proxying;
                     case "changedServices" -> Set.of(WEB);
                     case "sampledCounters" ->
-                        List.of(new Plane.ServiceCounters(WEB, counters, List.of()));
+                        List.of(
+                            new Plane.ServiceCounters(
+                                WEB,
+                                counters,
+                                List.of(new Plane.RealCounters(ONE, 0, 0, counters))));
                     default -> null;
                   });
 
@@ -89,6 +95,23 @@ class TrafficMeterTest {
     assertThat(meter.total(WEB).unanswered()).isEqualTo(10);
     pass(1, WEB, tcp(0, 0, 0, 50));
     assertThat(meter.total(WEB).unanswered()).isEqualTo(20);
+  }
+
+  @Test
+  void aLateSweepFailsNoHandshake() {
+    pass(1, WEB, tcp(100, 20, 0, 80));
+    late = true;
+    pass(3, WEB, Attempts.NONE);
+    late = false;
+    pass(1, WEB, tcp(0, 80, 0, 0));
+    assertThat(meter.total(WEB)).isEqualTo(new ClientCounts(100, 0, 0, 0, 0, 0, 0, 0));
+  }
+
+  @Test
+  void repliesDoNotHideRefusedFlows() {
+    table = table(DNS, ForwardingMethod.NAT);
+    pass(1, DNS, new Attempts(10, 0, 5, 0, 500, Map.of()));
+    assertThat(meter.total(DNS)).isEqualTo(new ClientCounts(5, 0, 0, 0, 0, 5, 0, 0));
   }
 
   @Test

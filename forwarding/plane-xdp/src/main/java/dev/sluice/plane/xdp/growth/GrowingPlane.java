@@ -377,6 +377,11 @@ final class GrowingPlane implements Plane {
   }
 
   @Override
+  public boolean areAttemptsLate() {
+    return plane.areAttemptsLate();
+  }
+
+  @Override
   public ConnectionStore connectionStore() {
     return plane.connectionStore();
   }

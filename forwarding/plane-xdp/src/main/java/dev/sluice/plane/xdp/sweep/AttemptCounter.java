@@ -3,7 +3,6 @@ package dev.sluice.plane.xdp.sweep;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.Attempts;
-import dev.sluice.lvs.Plane;
 import dev.sluice.plane.xdp.connection.ServerCounts;
 import dev.sluice.plane.xdp.service.ServiceSnapshot;
 import dev.sluice.plane.xdp.service.ServiceSnapshot.RealView;
@@ -23,11 +22,16 @@ final class AttemptCounter {
   /** By server: the refusals that the last sweep had counted. */
   private final long[] refusals;
 
+  /** By server: its connections and packets at the last count, and its flows without a reply. */
+  private final long[] connectionsSeen;
+
+  private final long[] packetsSeen;
+  private final long[] waiting;
+
   private Map<VirtualServer.Key, Attempts> latest = new HashMap<>();
 
-  private record Totals(
-      long opened, long completed, long errors, long replies, Map<String, Long> drops) {
-    static final Totals NONE = new Totals(0, 0, 0, 0, Map.of());
+  private record Totals(long opened, long completed, long errors, Map<String, Long> drops) {
+    static final Totals NONE = new Totals(0, 0, 0, Map.of());
   }
 
   /**
@@ -44,6 +48,9 @@ final class AttemptCounter {
     this.counting = counting;
     this.embryonic = embryonic;
     refusals = new long[realLimit];
+    connectionsSeen = new long[realLimit];
+    packetsSeen = new long[realLimit];
+    waiting = new long[realLimit];
   }
 
   /** Forgets the services that are not among these. */
@@ -62,15 +69,15 @@ final class AttemptCounter {
   void count(ServiceSnapshot service, Moves moves, IntToLongFunction openedBeforeSweep) {
     long completed = counting.completed(service.number());
     long errors = counting.serverErrors(service.number());
-    Plane.Counters retired = counting.retired(service.number());
-    long opened = retired.connections();
-    long replies = retired.outPackets();
+    long opened = counting.retired(service.number()).connections();
+    long replies = 0;
     long refused = -moves.refused();
     long pending = 0;
     for (RealView real : service.all()) {
       int number = real.number();
-      replies += counting.outPackets(number);
+      long packets = counting.outPackets(number);
       long connections = counting.connections(number);
+      replies += answeredFlows(number, connections, packets);
       opened += connections;
       long before = openedBeforeSweep.applyAsLong(number);
       pending += embryonic.pending(number) + (before < 0 ? 0 : Math.max(0, connections - before));
@@ -78,7 +85,7 @@ final class AttemptCounter {
       refused += Math.max(0, refusedSoFar - refusals[number]);
       refusals[number] = refusedSoFar;
     }
-    var now = new Totals(opened, completed, errors, replies, counting.drops(service.number()));
+    var now = new Totals(opened, completed, errors, counting.drops(service.number()));
     Totals before = previous.put(service.key(), now.equals(Totals.NONE) ? Totals.NONE : now);
     // The first totals may be older than this daemon, and those of a returning service restart.
     if (before == null || now.opened < before.opened || now.completed < before.completed) {
@@ -92,11 +99,27 @@ final class AttemptCounter {
             now.completed - before.completed,
             Math.max(0, refused) + (hasDatagrams ? newErrors : 0),
             pending,
-            Math.max(0, now.replies - before.replies - newErrors),
+            Math.max(0, replies - newErrors),
             newDrops(before.drops, now.drops));
     if (!attempts.equals(Attempts.NONE)) {
       latest.put(service.key(), attempts);
     }
+  }
+
+  /**
+   * How many of a server's new flows its packets since the last count can have answered. Counting
+   * by server keeps the packets of a busy one from hiding that another is silent.
+   */
+  private long answeredFlows(int server, long connections, long packets) {
+    // The counters restart when the number goes to another server.
+    boolean restarted = connections < connectionsSeen[server] || packets < packetsSeen[server];
+    long opened = connections - (restarted ? 0 : connectionsSeen[server]);
+    long sent = packets - (restarted ? 0 : packetsSeen[server]);
+    long answered = Math.min(waiting[server] + opened, sent);
+    waiting[server] = Math.min(waiting[server] + opened - answered, opened);
+    connectionsSeen[server] = connections;
+    packetsSeen[server] = packets;
+    return answered;
   }
 
   private static Map<String, Long> newDrops(Map<String, Long> before, Map<String, Long> now) {
