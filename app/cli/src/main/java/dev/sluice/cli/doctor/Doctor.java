@@ -34,7 +34,8 @@ public final class Doctor {
   static List<Finding> examine(HostFacts facts, List<ForwardedService> byHand, PlaneCheck plane) {
     boolean ipvs = plane.ipvs();
     var doctor = new Doctor(facts);
-    boolean bpf = !ipvs && !(byHand.isEmpty() && isClusterWithoutServices(facts.configuration()));
+    boolean addressesOnly = byHand.isEmpty() && isClusterWithoutServices(facts.configuration());
+    boolean bpf = !ipvs && !addressesOnly;
     doctor.findings.add(Finding.ok("kernel", "Linux " + facts.kernelRelease()));
     Optional.ofNullable(plane.finding()).ifPresent(doctor.findings::add);
     if (bpf) {
@@ -51,7 +52,9 @@ public final class Doctor {
     if (configuration != null) {
       services.addAll(ForwardedService.of(configuration));
     }
-    doctor.findings.addAll(ForwardingCheck.examine(facts, services, ipvs));
+    if (!addressesOnly) {
+      doctor.findings.addAll(ForwardingCheck.examine(facts, services, ipvs));
+    }
     doctor.findings.addAll(FullNatCheck.portRange(facts.kernel(), services));
     if (facts.subject() != null) {
       doctor.findings.addAll(ConfigurationCheck.examine(facts, facts.subject(), services, ipvs));

@@ -66,6 +66,13 @@ final class Differences {
     return number + (number == 1 ? " connection" : " connections");
   }
 
+  /** Only forwarded connections are counted, and a change of VRRP may take a VIP away. */
+  private static String exceptionForProxies(List<String> changes) {
+    return changes.stream().anyMatch(change -> change.startsWith("vrrp_"))
+        ? ", except those of a proxy on the director if its VIP moves or is removed"
+        : "";
+  }
+
   /**
    * Directors with the same lines share a heading.
    *
@@ -81,7 +88,7 @@ final class Differences {
         lines.add(
             breaking == null
                 ? "not verified: its older sluice does not count the connections that would break"
-                : "no connection would break");
+                : "no connection would break" + exceptionForProxies(director.changes()));
       }
       alike.computeIfAbsent(lines, _ -> new ArrayList<>()).add(director.name());
     }

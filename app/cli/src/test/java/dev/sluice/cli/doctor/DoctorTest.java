@@ -186,7 +186,7 @@ class DoctorTest {
     assertThat(machine.examined())
         .extracting(Finding::subject)
         .contains("capabilities")
-        .doesNotContain("bpf", "bpf jit", "tcx", "btf", "bpffs", "libbpf");
+        .doesNotContain("bpf", "bpf jit", "tcx", "btf", "bpffs", "libbpf", "ip_forward");
   }
 
   /** RHEL 9 has a 5.14 with the BPF of much later kernels. */
