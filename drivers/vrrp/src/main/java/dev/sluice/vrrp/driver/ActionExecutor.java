@@ -47,6 +47,7 @@ final class ActionExecutor {
         }
         if (to == VrrpState.MASTER) {
           instance.count(VrrpCounter.BECAME_MASTER);
+          TakeoverAnnouncements.schedule(engine, instance);
         } else if (from == VrrpState.MASTER) {
           instance.count(VrrpCounter.RELEASED_MASTER);
           engine.heartbeat.onSilence(instance);

@@ -82,6 +82,22 @@ class KeywordsNetnsTest {
     }
   }
 
+  /** The former master's resets may have drawn clients back to it. */
+  @Test
+  void theNewMasterOfATrackedProgramAnnouncesTwiceMore() {
+    try (TestNet net = new TestNet();
+        TestRouter one = new TestRouter(net.host(1))) {
+      one.driver.program("nginx", true, "");
+      one.apply(
+          "vrrp_track_program nginx {\n  port 80\n}\n"
+              + instance(
+                  51, "garp_master_delay 0\ngarp_master_repeat 1\ntrack_program {\nnginx\n}\n"));
+      one.await(VrrpState.MASTER);
+      TestNet.await(
+          "three announcements", () -> one.counter(VrrpCounter.ARP_SENT) == 3, one::instance);
+    }
+  }
+
   @Test
   @Tag("keepalived")
   void localIgmpIsDisabledAndRestoredAsByKeepalived() {

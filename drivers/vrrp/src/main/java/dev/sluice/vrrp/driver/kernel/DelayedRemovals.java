@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DelayedRemovals {
   /** This machine answers ARP for the address meanwhile, beside the new master. */
-  private static final long TIMEOUT_NANOS = 1_000_000_000L;
+  public static final long TIMEOUT_NANOS = 1_000_000_000L;
 
   /** How often the VRRP thread asks whether a reset has finished. */
   public static final long POLL_NANOS = 2_000_000L;
