@@ -1,5 +1,6 @@
 package dev.sluice.daemon.reload;
 
+import dev.sluice.config.model.Configuration;
 import dev.sluice.api.rollout.Inspection.Fault;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
@@ -73,9 +74,12 @@ final class OfferedFaults {
 
   /** Only a warning for other trackers, because keepalived's files may have that on purpose. */
   private static boolean endsFailoverOfProgram(Diagnostic d, LoadResult loaded) {
+    Configuration file = loaded.configuration();
     return d.code().equals(NOPREEMPT)
-        && loaded.configuration().trackers().programs().stream()
-            .anyMatch(program -> d.consequence().contains(" of " + program.name() + " "));
+        && file.vrrpInstances().stream()
+            .filter(one -> !one.election().preempt() || one.election().nopreemptStrict())
+            .flatMap(one -> file.programsOf(one).stream())
+            .anyMatch(program -> program.weight() != 0);
   }
 
   /**

@@ -35,7 +35,7 @@ record ProgramAddresses(
     Set<InetAddress> addresses = new HashSet<>();
     byInstance.values().forEach(addresses::addAll);
     for (VrrpInstance instance : file.vrrpInstances()) {
-      if (tracksProgram(instance, file)) {
+      if (!file.programsOf(instance).isEmpty()) {
         tracking.put(instance.name(), addressesOf(instance));
       } else {
         addresses.removeAll(addressesOf(instance));
@@ -43,13 +43,6 @@ record ProgramAddresses(
     }
     tracking.values().forEach(addresses::addAll);
     return addresses.isEmpty() ? NONE : new ProgramAddresses(tracking, addresses, servicesOf(file));
-  }
-
-  private static boolean tracksProgram(VrrpInstance instance, Configuration file) {
-    return !instance.tracking().programs().isEmpty()
-        || file.syncGroups().stream()
-            .filter(group -> !group.tracking().programs().isEmpty())
-            .anyMatch(group -> group.members().contains(instance.name()));
   }
 
   private static Set<InetAddress> addressesOf(VrrpInstance instance) {

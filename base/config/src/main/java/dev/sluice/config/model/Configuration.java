@@ -1,5 +1,7 @@
 package dev.sluice.config.model;
 
+import dev.sluice.config.model.track.TrackedObject;
+import java.util.stream.Stream;
 import dev.sluice.config.model.address.Announce;
 import dev.sluice.config.model.address.FloatingAddress;
 import dev.sluice.config.model.address.StaticObjects;
@@ -146,6 +148,17 @@ public record Configuration(
   /** Whether it has a virtual server of any kind, or a cluster that brings some. */
   public boolean hasServices() {
     return !virtualServers.isEmpty() || !selectedServices.isEmpty() || kubernetes != null;
+  }
+
+  /** The programs that an instance tracks, itself or by its sync group. */
+  public List<TrackedObject> programsOf(VrrpInstance instance) {
+    return Stream.concat(
+            Stream.of(instance.tracking()),
+            syncGroups.stream()
+                .filter(group -> group.members().contains(instance.name()))
+                .map(VrrpSyncGroup::tracking))
+        .flatMap(tracking -> tracking.programs().stream())
+        .toList();
   }
 
   /** Whether it asks for IPVS's sync daemon, by the new keyword or the old one. */
