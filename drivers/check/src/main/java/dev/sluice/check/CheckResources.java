@@ -11,7 +11,7 @@ final class CheckResources {
   private final SharedBuffer scratch = new SharedBuffer();
   private final WatchedFiles files;
   private final ServiceDurations durations = new ServiceDurations();
-  private final HandshakeThreads workers;
+  private final WorkerThreads workers;
   private final TlsContexts tls = new TlsContexts();
   private final SharedAnswers shared = new SharedAnswers();
   private final StartLatency lateness = new StartLatency();
@@ -23,7 +23,7 @@ final class CheckResources {
     this.listener = listener;
     gate = new Gate(loop, limits);
     files = new WatchedFiles(loop);
-    workers = new HandshakeThreads(loop);
+    workers = new WorkerThreads(loop);
   }
 
   EventLoop loop() {
@@ -46,7 +46,7 @@ final class CheckResources {
     return files;
   }
 
-  HandshakeThreads workers() {
+  WorkerThreads workers() {
     return workers;
   }
 

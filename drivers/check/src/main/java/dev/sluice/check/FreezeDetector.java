@@ -67,6 +67,11 @@ final class FreezeDetector {
     return stillPolling ? "listens, but " + process + " hangs and accepts no connections" : null;
   }
 
+  /** The names of the processes that owned the listeners at the last sample. */
+  synchronized List<String> ownerNames() {
+    return owners.stream().map(SocketOwner::name).toList();
+  }
+
   private void findOwners(List<Listener> listeners, boolean clientsWait, long nowNanos) {
     Set<Long> current = listeners.stream().map(Listener::inode).collect(Collectors.toSet());
     if (current.equals(inodes)

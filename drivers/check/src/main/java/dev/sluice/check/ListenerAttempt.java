@@ -7,6 +7,7 @@ import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,15 +19,20 @@ import org.jspecify.annotations.Nullable;
  * clients wait in its listener's queue          passed: it is busy or full
  * a SYN is answered                             passed, also without a listener, as in a container
  * it listens on a virtual address only          passed: a backup cannot connect to that
- * a SYN to our own address gets no answer       as before: a container's queue may be full
+ * a container's published port is silent        as before: its queue may be full
  * anything else                                 failed
  * </pre>
  */
 final class ListenerAttempt extends LoopAttempt {
+  /** They listen on a published port, while NAT takes its clients past them to the container. */
+  private static final Set<String> CONTAINER_RUNTIMES = Set.of("docker-proxy", "dockerd", "conmon");
+
   /** What the attempts of one check remember. */
   static final class History {
     private final FreezeDetector freeze = new FreezeDetector();
-    private boolean passed;
+
+    /** Whether the last attempt passed, and found no listener of the program itself. */
+    private boolean passedInContainer;
 
     private History() {}
 
@@ -41,16 +47,20 @@ final class ListenerAttempt extends LoopAttempt {
   /**
    * What the socket table and /proc say.
    *
+   * @param inContainer whether the program has no listener here that we could judge it by
    * @param onlyOn the virtual address that the program listens on instead of the checked one
    * @param frozen why the program is frozen
    */
   private record Findings(
-      @Nullable InetAddress onlyOn, boolean clientsWait, @Nullable String frozen) {}
+      boolean inContainer,
+      @Nullable InetAddress onlyOn,
+      boolean clientsWait,
+      @Nullable String frozen) {}
 
   private final CheckResources tools;
   private final Checker.Tcp check;
   private final History history;
-  private volatile Findings findings = new Findings(null, false, null);
+  private volatile Findings findings = new Findings(false, null, false, null);
   private @Nullable Attempt handshake;
 
   ListenerAttempt(CheckResources tools, Checker.Tcp check, History history) {
@@ -76,10 +86,13 @@ final class ListenerAttempt extends LoopAttempt {
         onlyOn = listeners.isEmpty() ? null : vip;
       }
     }
+    String frozen = history.freeze.examine(listeners, System.nanoTime());
     return new Findings(
+        listeners.isEmpty()
+            || history.freeze.ownerNames().stream().anyMatch(CONTAINER_RUNTIMES::contains),
         onlyOn,
         listeners.stream().anyMatch(listener -> listener.waiting() > 0),
-        history.freeze.examine(listeners, System.nanoTime()));
+        frozen);
   }
 
   private static List<Listener> covering(List<Listener> listeners, InetAddress address) {
@@ -109,12 +122,13 @@ final class ListenerAttempt extends LoopAttempt {
       finish(true, "listens");
     } else if (onlyOn != null) {
       finish(true, "listens on " + Addresses.text(onlyOn));
-    } else if (history.passed
+    } else if (history.passedInContainer
+        && findings.inContainer()
         && outcome.evidence().startsWith(CheckOutcome.CONNECT_TIMEOUT)
         && isOwn(check.connection().address())) {
       finish(true, outcome.evidence() + "; it may be full, so it counts as up");
     } else {
-      history.passed = false;
+      history.passedInContainer = false;
       finish(end);
     }
   }
@@ -129,7 +143,7 @@ final class ListenerAttempt extends LoopAttempt {
   }
 
   private void finish(boolean passed, String evidence) {
-    history.passed = passed;
+    history.passedInContainer = passed && findings.inContainer();
     long took = System.nanoTime() - startedNanos();
     finish(new End.Judged(new CheckOutcome(passed, null, evidence, -1, -1, took)));
   }

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
  * A few threads for asymmetric cryptography and for reading /proc, which would hold up the loop.
  * They end when they have nothing to do. The gate limits how much work can wait for them.
  */
-final class HandshakeThreads implements AutoCloseable {
+final class WorkerThreads implements AutoCloseable {
   private static final int MOST = 4;
 
   private static final ThreadFactory THREADS =
@@ -20,7 +20,7 @@ final class HandshakeThreads implements AutoCloseable {
   private final EventLoop loop;
   private final ThreadPoolExecutor threads;
 
-  HandshakeThreads(EventLoop loop) {
+  WorkerThreads(EventLoop loop) {
     this.loop = loop;
     int count = Math.clamp(Runtime.getRuntime().availableProcessors() - 1, 1, MOST);
     threads =

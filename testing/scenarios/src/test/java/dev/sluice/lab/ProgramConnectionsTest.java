@@ -50,7 +50,7 @@ class ProgramConnectionsTest {
     lab.await("a download of five seconds", () -> hasLasted(clients) && hasLasted(atContainer));
     assertThat(lb1.holds(VIP)).as("the full proxy has its VIP").isTrue();
     lb1.awaitOutput("status", "clients are waiting", "it may be full");
-    assertThat(lb1.verb("events").out()).doesNotContain("is down");
+    assertThat(lb1.process().log()).doesNotContain("is down");
     assertThat(proxy2.log()).as("the connections of the backup's proxy").doesNotContain("web/");
     atContainer.forEach(LastingConnection::close);
 
@@ -78,6 +78,13 @@ class ProgramConnectionsTest {
 
     container.kill();
     lb2.awaitOutput("status", "container is down (port 8080: connection refused");
+
+    // Silence beside a listener whose queue is empty does not come from a full program.
+    network.director2.exec(
+        "nft",
+        "add chain ip published in { type filter hook input priority 0; };"
+            + " add rule ip published in tcp dport 80 drop");
+    lb2.awaitOutput("status", "haproxy is down (port 80: no connection within");
   }
 
   private static boolean hasLasted(List<LastingConnection> downloads) {

@@ -1,9 +1,9 @@
 package dev.sluice.daemon.reload;
 
-import dev.sluice.config.model.Configuration;
 import dev.sluice.api.rollout.Inspection.Fault;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
+import dev.sluice.config.model.Configuration;
 import dev.sluice.config.pem.SslProblem;
 import dev.sluice.linux.Diagnosis;
 import java.util.ArrayList;

@@ -1,7 +1,5 @@
 package dev.sluice.config.model;
 
-import dev.sluice.config.model.track.TrackedObject;
-import java.util.stream.Stream;
 import dev.sluice.config.model.address.Announce;
 import dev.sluice.config.model.address.FloatingAddress;
 import dev.sluice.config.model.address.StaticObjects;
@@ -15,6 +13,7 @@ import dev.sluice.config.model.service.LvsDefs;
 import dev.sluice.config.model.service.SelectedService;
 import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.config.model.track.TrackedObject;
 import dev.sluice.config.model.track.TrackerDefs;
 import dev.sluice.config.model.vrrp.GarpGroup;
 import dev.sluice.config.model.vrrp.VrrpInstance;
@@ -26,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -66,6 +66,11 @@ public record SocketOwner(int pid, int parent, Path descriptor, String target) {
     return owners;
   }
 
+  /** The name of its command; empty if it has ended. */
+  public String name() {
+    return read(folder().resolve("comm")).strip();
+  }
+
   /** Whether the process still exists and has the socket open. */
   public boolean stillOwns() {
     return linkTarget(descriptor).equals(target);
