@@ -68,11 +68,6 @@ final class ClientRules {
     if (older.isEmpty() && !all.isEmpty()) {
       checkNames(all, reading);
     }
-    String uncounted =
-        older.isEmpty()
-            ? ""
-            : "; its clients on %s are not verified: an older sluice runs there"
-                .formatted(String.join(", ", older));
     List<String> lines = new ArrayList<>();
     List<SiteClients.Loss> moves = new ArrayList<>();
     removals.forEach((impact, names) -> {
@@ -83,8 +78,14 @@ final class ClientRules {
           new RemovedService(
               impact.service(), impact.name(), older.isEmpty() ? clients.perSecond() : null));
       String fact = impact.label() + " would be removed, and has " + clients.describe();
-      lines.add(fact + uncounted);
-      if (impact.kind() == ServiceImpact.Kind.MOVED && clients.hadClients()) {
+      if (!older.isEmpty()) {
+        fact +=
+            " on the directors that count clients; the older sluice on %s does not"
+                .formatted(String.join(", ", older));
+      }
+      lines.add(fact);
+      boolean busy = clients.hadClients() || hasUncountedConnections(impact, all);
+      if (impact.kind() == ServiceImpact.Kind.MOVED && busy) {
         moves.add(new SiteClients.Loss(impact, fact + "; " + impact.detail()));
       }
     });
@@ -96,6 +97,15 @@ final class ClientRules {
           "check its address, port and protocol; " + remedy(refused));
       moves.forEach(move -> reported.add(move.service().service()));
     }
+  }
+
+  /** An older director has no rates, but it reports the connections that a change would break. */
+  private static boolean hasUncountedConnections(ServiceImpact service, List<Participant> all) {
+    return all.stream()
+        .filter(director -> director.preview().impacts() == null)
+        .flatMap(director -> Stream.ofNullable(director.offered().effects()))
+        .flatMap(effects -> Stream.ofNullable(effects.broken()).flatMap(List::stream))
+        .anyMatch(broken -> broken.service().equals(service.label()));
   }
 
   /** A mistyped name would otherwise be noticed only when the trial has failed. */

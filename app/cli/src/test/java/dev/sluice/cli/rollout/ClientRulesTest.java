@@ -199,4 +199,23 @@ class ClientRulesTest extends ClientRig {
     assertThat(outcome.result()).isEqualTo(RolloutResult.ROLLED_BACK);
     assertThat(outcome.reasons().getFirst()).startsWith("site last: web");
   }
+
+  @Test
+  void theConnectionsOfAnOlderDirectorShowThatAMovedServiceIsBusy() {
+    start(1, List.of());
+    lb(3).traffic = _ -> null;
+    lb(3).impacts = _ -> null;
+    dryRun = true;
+    assertThat(apply(MOVED).result()).isEqualTo(RolloutResult.POSSIBLE);
+    assertThat(printed).anyMatch(line -> line.endsWith("the older sluice on lb3 does not"));
+
+    editAnswer =
+        line ->
+            line.replace(
+                "\"broken\":[]",
+                "\"broken\":[{\"server\":\"x\",\"service\":\"dns ("
+                    + DNS
+                    + ")\",\"connections\":5}]");
+    assertThat(apply(MOVED).result()).isEqualTo(RolloutResult.REFUSED);
+  }
 }

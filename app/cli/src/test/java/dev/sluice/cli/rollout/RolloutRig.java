@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 
@@ -32,6 +33,7 @@ abstract class RolloutRig {
   final List<FakeMachine> machines = new ArrayList<>();
   final List<String> changes = new ArrayList<>();
   Runnable atStep = () -> {};
+  UnaryOperator<String> editAnswer = line -> line;
   boolean killed;
   boolean force;
   boolean dryRun;
@@ -104,7 +106,8 @@ abstract class RolloutRig {
         }
         boolean free = !machine.locked;
         try {
-          return Wire.answer("a login banner" + Wire.serve(Wire.request(step), agent), type);
+          return Wire.answer(
+              "a login banner" + editAnswer.apply(Wire.serve(Wire.request(step), agent)), type);
         } finally {
           holdsLock |= free;
         }
