@@ -20,11 +20,20 @@ class VerifierTest {
   /** A quarter of the limit is left for kernels that nobody has measured. */
   private static final int BUDGET = LIMIT / 4 * 3;
 
+  private static final int MAX_STEPS = maxSteps(KernelVersion.current());
+
   /**
    * Debian 12's kernel takes five times the steps of a recent one: for {@code sluice_tc4}, 544,368
-   * on Linux 6.1 and 107,250 on 7.3. The kernels in between are given the whole budget.
+   * on Linux 6.1 and 107,250 on 7.3. So only kernels up to 6.1 get the whole budget. Those in
+   * between have not been measured and keep half of the limit, which leaves room for a kernel that
+   * takes twice their steps.
    */
-  private static final int MAX_STEPS = KernelVersion.current().atLeast(7, 0) ? BUDGET / 5 : BUDGET;
+  private static int maxSteps(KernelVersion kernel) {
+    if (kernel.atLeast(7, 0)) {
+      return BUDGET / 5;
+    }
+    return kernel.atLeast(6, 2) ? LIMIT / 2 : BUDGET;
+  }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
