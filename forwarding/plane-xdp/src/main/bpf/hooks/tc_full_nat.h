@@ -202,6 +202,8 @@ static __always_inline int tc_return(struct __sk_buff *skb, __u32 family)
 	if (verdict != STAGE_OK)
 		return tc_end(skb, verdict, 0);
 	at = find_port_of_reply(&p);
+	if (at && p.event == EV_SYN)
+		note_unseen_end(skb, at);
 	if (answers_proxy(at, p.event)) {
 		bpf_tail_call(skb, &families_tc, PROGRAM_ANSWER + (family == FAMILY_IPV6));
 		return TC_ACT_SHOT;

@@ -232,6 +232,8 @@ static __always_inline int xdp_return(struct xdp_md *ctx, __u32 family)
 	if (verdict != STAGE_OK)
 		return xdp_end(ctx, verdict, 0);
 	at = find_port_of_reply(&p);
+	if (at && p.event == EV_SYN)
+		note_unseen_end(ctx, at);
 	if (answers_proxy(at, p.event))
 		return xdp_hand_up(ctx, 0, 0, NEXT_BY_ANSWER, 0);
 	verdict = at ? find_return(&p, at) : without_port(&p);

@@ -512,7 +512,10 @@ struct proxied_port {
 	__u8 offer;	    /* of the client's SYN: OFFER_… */
 	__u8 state;	    /* enum proxy_state; PROXY_OPEN has the window scale above it */
 	__u32 since;	    /* jiffies: when the first SYN went to the server */
-	__u32 stamp;	    /* the client's timestamp for that SYN */
+	union {
+		__u32 stamp;	      /* PROXY_WAITING: the client's timestamp for that SYN */
+		__u32 original_first; /* PROXIED_OTHER_SYN: what the server's first SYN-ACK has acknowledged */
+	};
 };
 
 enum proxy_state {

@@ -26,6 +26,26 @@
 #include "segment.h"
 #include "trace.h"
 
+/*
+ * The SYN proxy takes a server's SYN-ACK for a repetition until a side has ended the connection. That end may never
+ * have passed here, as in a takeover. So if the packet of head_space() accepts another SYN than the original one, that
+ * SYN counts as the client's reset.
+ */
+__noinline int note_unseen_end(HOOK_CTX *ctx, struct local_port *at)
+{
+	struct proxied_port *proxied = at && !either_has_ended(at) ? proxied_of(at) : 0;
+	struct headers *h = head_space();
+	struct tcphdr *tcp;
+
+	if (!h || !proxied || !(proxied->state & PROXIED_OTHER_SYN) || is_stale_syn_ack(ctx, at))
+		return 0;
+	tcp = tcp_at(ctx, h->l4);
+	/* The end lies below the new SYN, so that no acknowledgement of the new connection matches it. */
+	if (tcp && tcp->ack && bpf_ntohl(tcp->ack_seq) != proxied->original_first)
+		note_client_end(at, bpf_ntohl(tcp->ack_seq) - 3, clock_now());
+	return 0;
+}
+
 /* Is the server's packet its answer to a SYN of the SYN proxy, and no refusal? */
 static __always_inline int answers_proxy(struct local_port *at, __u32 event)
 {

@@ -65,14 +65,13 @@ static __always_inline int has_many_ports(const struct service *service)
 
 /*
  * The flow's local port is for another port of its server, and an entry has room for only one. So a datagram gets the
- * same local port at o->place, if that is free. A TCP segment is not of the entry's connection: second_connection.h
+ * same local port at o->place, if that is free.
  */
 static __always_inline int acquire_same_port(struct outgoing *o, const struct given_port *given)
 {
 	struct local_port *at = AT(local_ports, o->place);
 
-	o->refusal = VERDICT_COLLISION;
-	if (!at || o->protocol == IPPROTO_TCP)
+	if (!at)
 		return 0;
 	o->port = given->port;
 	o->local = given->local & (LOCALS - 1);
@@ -86,7 +85,12 @@ static __always_inline int give_port(struct outgoing *o, struct holder *h, const
 	int keeps = given->owner == h->owner && o->event != EV_SYN && has_many_ports(AT(services, o->flow.service));
 	struct local_port *at;
 
-	if (!(keeps ? acquire_same_port(o, given) : acquire_port(o))) /* the client sends again */
+	if (keeps && o->protocol == IPPROTO_TCP) { /* the segment is not of the entry's connection: second_connection.h */
+		o->refusal = VERDICT_COLLISION;
+		return 0;
+	}
+	keeps = keeps && acquire_same_port(o, given);
+	if (!keeps && !acquire_port(o)) /* the client sends again */
 		return 0;
 	at = AT(local_ports, o->place);
 	if (!at)
@@ -113,13 +117,13 @@ static __always_inline int is_port_at(struct outgoing *o, const struct given_por
 }
 
 /*
- * The SYN proxy takes a server's SYN-ACK for a repetition until a side has ended the connection. That end may never
- * have passed here, as in a takeover. So a SYN that is no copy of the client's first one counts as its reset, too.
+ * A SYN that is no copy of the client's first one may be a stray one, or follow an end that has not passed here. Only
+ * the server's answer tells which: note_unseen_end(). The SYN may overwrite `first`, so that number is saved.
  */
-static __always_inline void note_unseen_end(struct local_port *at, struct proxied_port *proxied, struct outgoing *o)
+static __always_inline void note_other_syn(struct local_port *at, struct proxied_port *proxied, struct outgoing *o)
 {
-	if (proxy_state(proxied) == PROXY_OPEN && !either_has_ended(at) && o->first + 1 != at->first)
-		note_client_end(at, o->first + at->sequence - at->header - 2, o->flow.now);
+	if (proxy_state(proxied) == PROXY_OPEN && o->first + 1 != at->first)
+		save_original_first(proxied, first_for_server(at));
 }
 
 /*
@@ -135,7 +139,7 @@ static __always_inline void begin_again(struct outgoing *o, struct holder *h)
 
 	if (!at || o->event != EV_SYN)
 		return;
-	note_unseen_end(at, proxied, o);
+	note_other_syn(at, proxied, o);
 	if (!(either_has_ended(at) || proven || pace_of(at, o->real) & ~o->local))
 		return;
 	if (proven || server_has_ended(at) || proxy_state(proxied) == PROXY_WAITING) {

@@ -28,6 +28,7 @@ enum migrated_kind {
 	MIGRATED_HALF_OPEN = 1,
 	MIGRATED_FOREIGN = 2,
 	MIGRATED_RECORDED = 3, /* another director's handshake, or the template that it implies */
+	MIGRATED_UNDATED = 4,  /* as MIGRATED_FOREIGN, from a director that does not send its clock */
 };
 
 struct migrated_conn {
@@ -39,6 +40,11 @@ struct migrated_conn {
 	__u8 state;
 	__u8 kind;
 };
+
+static __always_inline int is_peers_copy(const struct migrated_conn *h)
+{
+	return h->kind == MIGRATED_FOREIGN || h->kind == MIGRATED_UNDATED;
+}
 
 #define CONNS_AT_ONCE 96
 
@@ -54,9 +60,13 @@ static __always_inline int is_orphan(struct conn *c, __u32 meta, __u32 now)
 
 /*
  * The slack for a copy of another connection from the same client port, which has another server or local port. It
- * covers the rounding of times, and no more: the copy of an end must not replace the client's next connection.
+ * covers the rounding of times, and no more: the copy of an end must not replace the client's next connection. An
+ * undated copy keeps the whole slack, because the entry may be an end that looks newer by its time in the link's queue.
  */
-#define ROUNDING_SLACK (config.settle / 16)
+static __always_inline __u32 slack_for_other_connection(const struct migrated_conn *h)
+{
+	return h->kind == MIGRATED_UNDATED ? config.settle : config.settle / 16;
+}
 
 /* 0: this table has an entry of the flow that is as new; an older one is deleted. */
 static __always_inline int gives_way(enum table table, struct flow *f, const struct migrated_conn *h, __u32 slack)
@@ -67,7 +77,7 @@ static __always_inline int gives_way(enum table table, struct flow *f, const str
 	if (!c)
 		return 1;
 	if (slack && (meta & REAL_MASK) != h->real && !is_template(h->state))
-		slack = ROUNDING_SLACK;
+		slack = slack_for_other_connection(h);
 	if ((__s32)(f->since + slack - READ(c->seen)) <= 0 && !is_orphan(c, meta, f->now))
 		return 0;
 	delete_conn(c, f->key);
@@ -131,12 +141,15 @@ static __always_inline int is_handshake(const struct migrated_conn *h)
 /*
  * How much newer than its connection's end a copy may look. Earlier releases do not date their copies, so the time in
  * the link's queue makes those younger. In a handover, peers send our own handshakes of the last 4 s back, behind their
- * whole table. At other times, the copy of an established connection has to be older than the end to be ignored.
+ * whole table. At other times, the copy of an established connection has to be older than the end to be ignored, and
+ * an undated one older by the whole slack.
  */
 static __always_inline __s32 lag_of(const struct migrated_conn *h)
 {
 	if (config.knobs & KNOB_AWAITING)
 		return config.settle * (h->kind == MIGRATED_RECORDED ? 10 : 1);
+	if (h->kind == MIGRATED_UNDATED)
+		return -config.settle;
 	return h->kind == MIGRATED_RECORDED ? config.settle : -1;
 }
 
@@ -147,7 +160,7 @@ static __always_inline __s32 lag_of(const struct migrated_conn *h)
 __noinline int has_opened(struct flow *f, struct migrated_conn *h)
 {
 	__u32 meta;
-	int crossing = h && h->kind == MIGRATED_FOREIGN && is_active(h->state);
+	int crossing = h && is_peers_copy(h) && is_active(h->state);
 	struct conn *c = f && h && (crossing || h->kind == MIGRATED_RECORDED) ? find_conn(MAIN, f, &meta) : 0;
 
 	if (!c || (crossing && is_active(state_of(meta))))
@@ -178,7 +191,7 @@ __noinline int is_opening(struct flow *f, struct migrated_conn *h)
 /* A failover loses nothing if such a copy has found no room. */
 static __always_inline int is_dispensable(const struct migrated_conn *h)
 {
-	return h->kind == MIGRATED_FOREIGN && is_over(h->state);
+	return is_peers_copy(h) && is_over(h->state);
 }
 
 /* An enum room. */
@@ -190,16 +203,16 @@ static __always_inline int claim_migrated(struct flow *f, const struct migrated_
 		return claim_conn(f, h->real, h->state | PLACED | COPIED) ? ROOM_MADE : ROOM_NONE;
 	if (is_handshake(h))
 		return claim_embryo(f, h->real, h->state | (h->kind == MIGRATED_RECORDED ? 0 : PLACED)) ? ROOM_MADE : ROOM_NONE;
-	if (claim_conn(f, h->real, h->state | PLACED | (h->kind == MIGRATED_FOREIGN ? COPIED : 0)))
+	if (claim_conn(f, h->real, h->state | PLACED | (is_peers_copy(h) ? COPIED : 0)))
 		return ROOM_MADE;
-	room = h->kind == MIGRATED_FOREIGN ? make_room(f, h->state) : ROOM_NONE;
+	room = is_peers_copy(h) ? make_room(f, h->state) : ROOM_NONE;
 	return room != ROOM_NONE && claim_conn(f, h->real, h->state | PLACED | COPIED) ? room : ROOM_NONE;
 }
 
 /* Enters the flow, which is locked, unless what is here is as new. other_port: than the entry has. An enum room. */
 static __always_inline int enter_migrated(struct flow *f, const struct migrated_conn *h, int other_port)
 {
-	__u32 slack = h->kind != MIGRATED_FOREIGN ? 0 : other_port ? ROUNDING_SLACK : config.settle;
+	__u32 slack = !is_peers_copy(h) ? 0 : other_port ? slack_for_other_connection(h) : config.settle;
 	int room;
 
 	if (is_handshake(h) && is_known(f, h))

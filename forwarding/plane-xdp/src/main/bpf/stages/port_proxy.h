@@ -10,7 +10,7 @@
  *   any           -> NONE     bypass_proxy(): a connection begins with the client's own SYN
  *   any           -> WAITING  await_server(): it begins with the answer to our cookie
  *   WAITING       -> OPEN     connect_sides(): the server's SYN-ACK for our SYN
- *   WAITING, OPEN -> OPEN     begin_by_server(): a SYN-ACK after a FIN, a reset or a new SYN; the client gets it as it is
+ *   WAITING, OPEN -> OPEN     begin_by_server(): a SYN-ACK after a FIN or reset, or for a new SYN; the client gets it as it is
  */
 #ifndef SLUICE_PORT_PROXY_H
 #define SLUICE_PORT_PROXY_H
@@ -24,6 +24,7 @@
 /* `state` of a proxied_port. */
 #define PROXIED_STATE 3
 #define PROXIED_UNSCALED 4 /* the server has no window scale, and the one above is the client's */
+#define PROXIED_OTHER_SYN 8 /* a SYN with another sequence number has passed, and original_first is valid */
 #define PROXIED_SCALE 4	   /* the shift of the server's window scale */
 
 /* What a client offers: the last bits of the timestamp that goes with the cookie, and the segment size. */
@@ -89,6 +90,15 @@ static __always_inline void connect_sides(struct local_port *at, struct proxied_
 	proxied->state = PROXY_OPEN | scales;
 }
 
+/* Only the first of several other SYNs still finds the original number. */
+static __always_inline void save_original_first(struct proxied_port *proxied, __u32 first)
+{
+	if (proxied->state & PROXIED_OTHER_SYN)
+		return;
+	proxied->original_first = first;
+	proxied->state |= PROXIED_OTHER_SYN;
+}
+
 /* The server accepts a SYN that followed its client's reset: what was the old connection's begins anew. */
 static __always_inline void begin_by_server(struct local_port *at, struct proxied_port *proxied)
 {
@@ -108,7 +118,7 @@ static __always_inline void import_proxy(struct local_port *at, struct proxied_p
 	if (state == PROXY_NONE)
 		return;
 	proxied->answer_stamp = answer_stamp;
-	proxied->state = state;
+	proxied->state = state & ~PROXIED_OTHER_SYN; /* original_first is not copied */
 }
 
 #endif

@@ -81,6 +81,8 @@ __noinline int is_second_connection(struct opening *o, __u32 own_port)
 		port = 0;
 	else if (o->event != EV_SYN || !service->mark || !has_other_destination(meta & REAL_MASK, port))
 		return 0;
+	else if (service->persistence || !real->port)
+		port = 0; /* `askers` outlives connections: a reset from this port could close the entry of another one */
 	if (o->event == EV_SYN)
 		request_probe(h.conn, o->flow.now, port);
 	return 1;

@@ -41,9 +41,15 @@ final class SenderClock {
     receivedNanos = nowNanos;
   }
 
-  /** Adds the time since the last reading was taken to the idle times of these connections. */
+  /**
+   * Adds the time since the last reading was taken to the idle times of these connections. An
+   * earlier release sends no readings, so its connections are marked as undated.
+   */
   List<SharedConnection> aged(List<SharedConnection> connections, long nowNanos) {
-    int delay = known ? (int) ((nowNanos - offset - senderNanos + HUNDREDTH / 2) / HUNDREDTH) : 0;
+    if (!known) {
+      return connections.stream().map(SharedConnection::asUndated).toList();
+    }
+    int delay = (int) ((nowNanos - offset - senderNanos + HUNDREDTH / 2) / HUNDREDTH);
     return delay <= 0 ? connections : connections.stream().map(c -> c.older(delay)).toList();
   }
 }

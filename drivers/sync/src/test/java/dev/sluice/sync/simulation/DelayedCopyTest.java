@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lvs.connection.ConnectionStore.Entered;
+import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.codec.Message;
 import dev.sluice.sync.machine.ReceivingLink;
 import dev.sluice.sync.machine.ReceivingLink.Step;
@@ -36,6 +37,8 @@ class DelayedCopyTest {
   private final ReceivingLink receiver = new ReceivingLink(taking, giving.address);
   private SendingLink sender;
   private int packets;
+  private boolean sendsClock = true;
+  private SharedConnection entered;
 
   private static final class Pipe implements Transport {
     final Queue<Message> messages = new ArrayDeque<>();
@@ -73,11 +76,13 @@ class DelayedCopyTest {
       sender.sendPage();
     }
     now += delayMillis * MILLI;
+    toReceiver.messages.removeIf(message -> !sendsClock && message instanceof Message.Clock);
     int added = -1;
     for (Message message; (message = toReceiver.messages.poll()) != null; ) {
       if (receiver.onMessage(message, toSender) instanceof Step.Enter enter) {
         int sent = ((Message.Connections) message).connections().getFirst().idle();
-        added = 10 * (enter.connections().getFirst().idle() - sent);
+        entered = enter.connections().getFirst();
+        added = 10 * (entered.idle() - sent);
         receiver.onEntered(enter, new Entered(1, 0, 0));
       }
     }
@@ -88,6 +93,15 @@ class DelayedCopyTest {
   void aCopyIsAsOldAsWhenItWasRead() throws IOException {
     assertThat(millisAddedAfter(1_201)).isEqualTo(1_200);
     assertThat(millisAddedAfter(1)).isZero();
+  }
+
+  @Test
+  void onlyTheCopiesOfALinkWithoutAClockAreUndated() throws IOException {
+    assertThat(entered.undated()).isFalse();
+    var earlierRelease = new DelayedCopyTest();
+    earlierRelease.sendsClock = false;
+    earlierRelease.connect();
+    assertThat(earlierRelease.entered.undated()).isTrue();
   }
 
   @Test

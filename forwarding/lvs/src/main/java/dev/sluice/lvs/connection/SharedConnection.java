@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param idle since its last packet, in hundredths of a second, so that no clock has to agree with
  *     another; negative: a template whose time was prolonged
  * @param detail null: nothing else is known of it
+ * @param undated its director does not send its clock, so {@code idle} lacks the time on the way
  */
 public record SharedConnection(
     Server server,
@@ -26,12 +27,31 @@ public record SharedConnection(
     int clientPort,
     ConnectionState state,
     int idle,
-    @Nullable Detail detail) {
+    @Nullable Detail detail,
+    boolean undated) {
+
+  /** One whose idle time is accurate. */
+  public SharedConnection(
+      Server server,
+      long clientHigh,
+      long clientLow,
+      int clientPort,
+      ConnectionState state,
+      int idle,
+      @Nullable Detail detail) {
+    this(server, clientHigh, clientLow, clientPort, state, idle, detail, false);
+  }
+
+  /** The same from a director that does not send its clock. */
+  public SharedConnection asUndated() {
+    return new SharedConnection(
+        server, clientHigh, clientLow, clientPort, state, idle, detail, true);
+  }
 
   /** The same after so many hundredths of a second without a packet. */
   public SharedConnection older(int hundredths) {
     return new SharedConnection(
-        server, clientHigh, clientLow, clientPort, state, idle + hundredths, detail);
+        server, clientHigh, clientLow, clientPort, state, idle + hundredths, detail, undated);
   }
 
   /**

@@ -238,6 +238,31 @@ class RecordsTest {
     });
   }
 
+  /** The server repeats its SYN-ACK if the proxy's ACK was lost, or with TCP_DEFER_ACCEPT. */
+  @ParameterizedTest
+  @CsvSource({"NAT, HIDDEN", "FULLNAT, HIDDEN", "FULLNAT, PROXY_V1"})
+  void aRepeatedSynAckAfterStraySynsKeepsTheOffsetsOfTheSynProxy(
+      ForwardingMethod method, ClientAddress told) {
+    run(r -> {
+      Features proxied = Features.NONE.withSynProxy(SynProxy.ON);
+      r.apply(table("rr", Persistence.NONE, proxied, servers(method, told)));
+      long cookie = Segment.of(r.forward(r.master, r.request(1, SYN, 0))).sequence();
+      Segment call = Segment.of(r.forward(r.master, r.request(1, ACK, cookie + 1)));
+      Segment synAck = call.answer(500, call.sequence() + 1, SYN | ACK);
+      byte[] _ = r.forward(r.master, synAck);
+      byte[] _ = r.forward(r.master, r.request(1, SYN, 0).next(70_000, 0, SYN));
+      byte[] _ = r.forward(r.master, r.request(1, SYN, 0).next(90_000, 0, SYN));
+
+      r.master.plane.setClock(1003);
+      assertThat(Segment.of(r.forward(r.master, synAck)))
+          .extracting(Segment::flags, Segment::sequence)
+          .containsExactly(ACK, (cookie + 1) & 0xffffffffL);
+      Segment data = r.request(1, ACK, cookie + 1, DATA);
+      assertThat(Segment.of(r.forward(r.master, data)).acknowledges()).isEqualTo(501);
+      var _ = r.records();
+    });
+  }
+
   @Test
   void aCookieIsValidAtEveryDirectorWithTheKey() {
     run(r -> {
@@ -415,6 +440,59 @@ class RecordsTest {
           .as("in a full copy")
           .filteredOn(copy -> copy.detail() instanceof SharedConnection.LocalPort)
           .hasSize(150);
+    });
+  }
+
+  /** Each connection goes to another port, as with passive FTP. Every second one ends at once. */
+  @Test
+  void aScanIndexesTheLocalPortsOnceASecondAndSendsTheRemainingConnectionsThen() {
+    run(r -> {
+      Real web = server(11, ForwardingMethod.FULLNAT, ClientAddress.HIDDEN);
+      r.apply(
+          new ServiceTable(
+              List.of(
+                  new ServiceTable.Service(
+                      Rig.key(Protocol.TCP, family.vip, 0),
+                      Scheduling.of("rr"),
+                      new Persistence(60, family == Family.IPV4 ? 32 : 128),
+                      Features.NONE,
+                      List.of(web.at(new RealKey(web.key().address(), 0)))))));
+      ConnectionStore store = r.master.plane.connectionStore();
+      long before = store.look();
+      List<Integer> sentPerRound = new ArrayList<>();
+      for (int round = 0; round < 3; round++) {
+        r.master.plane.setClock(1000 + 0.6 * round);
+        for (int i = 0; round < 2 && i < 20; i++) {
+          int port = 30_000 + 20 * round + i;
+          var syn =
+              new Segment(
+                  family.clients + 1,
+                  port,
+                  family.vip,
+                  port,
+                  100,
+                  0,
+                  SYN,
+                  RecordRig.NONE,
+                  RecordRig.NONE);
+          Segment sent = Segment.of(r.forward(r.master, syn));
+          byte[] _ = r.forward(r.master, sent.answer(500, sent.sequence() + 1, SYN | ACK));
+          byte[] _ = r.forward(r.master, syn.next(101, 501, ACK, DATA));
+          if (i % 2 == 0) {
+            byte[] _ = r.forward(r.master, syn.next(104, 501, FIN | ACK));
+          }
+          assertThat(r.records()).hasSize(1);
+        }
+        long look = store.look();
+        List<SharedConnection> copies =
+            store.changed(before, 0).connections().stream()
+                .filter(copy -> !copy.state().template())
+                .toList();
+        before = look;
+        assertThat(copies).allMatch(copy -> copy.detail() instanceof SharedConnection.LocalPort);
+        sentPerRound.add(copies.size());
+      }
+      assertThat(sentPerRound).containsExactly(20, 4, 16);
     });
   }
 
@@ -711,6 +789,41 @@ class RecordsTest {
       byte[] _ = r.forward(r.master, r.request(2, SYN, 0));
       assertThat(r.records()).hasSize(1);
     });
+  }
+
+  /** The end was 200 ms on its way, so it looks newer than the connection that followed it. */
+  @ParameterizedTest
+  @CsvSource({"NAT, 1", "NAT, 2", "FULLNAT, 1", "FULLNAT, 2"})
+  void anUndatedCopyOfAnEndGivesWayToTheClientsNextConnection(
+      ForwardingMethod method, int servers) {
+    run(r -> {
+      List<Real> all = servers(method, ClientAddress.HIDDEN).subList(0, servers);
+      r.apply(table("rr", Persistence.NONE, Features.NONE, all));
+      Segment first = open(r, r.master, 1).syn();
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+      byte[] _ = r.forward(r.master, r.request(1, FIN | ACK, 501));
+      byte[] _ = r.forward(r.master, first.answer(501, first.sequence() + 2, FIN | ACK));
+      List<SharedConnection> end = undatedCopy(r.master);
+      r.master.plane.setClock(1000.05);
+      Opened _ = open(r, r.master, 1);
+      Segment data = r.request(1, ACK, 501, DATA);
+      byte[] expected = r.forward(r.master, data);
+
+      r.backup.plane.setClock(1000.2);
+      var _ = r.backup.plane.connectionStore().enter(end);
+      r.master.plane.setClock(1000.3);
+      r.backup.plane.setClock(1000.3);
+      var _ = r.backup.plane.connectionStore().enter(undatedCopy(r.master));
+      assertThat(states(r.backup)).containsExactly("ESTABLISHED");
+      assertThat(r.forward(r.backup, data)).isEqualTo(expected);
+      assertThat(r.records()).hasSize(2);
+    });
+  }
+
+  private static List<SharedConnection> undatedCopy(Rig rig) {
+    ConnectionStore store = rig.plane.connectionStore();
+    long _ = store.look();
+    return store.changed(0, 0).connections().stream().map(SharedConnection::asUndated).toList();
   }
 
   @Test

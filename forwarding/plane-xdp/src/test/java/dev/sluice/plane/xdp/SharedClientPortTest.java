@@ -124,7 +124,8 @@ class SharedClientPortTest {
     var address = new RealKey(Rig.ip(family.server), serverPort);
     var server = new Real(address, 1, method, 0, 0, Tunnel.ipip(), seen, Lost.NO);
     Features features = key.protocol() == Protocol.UDP ? Features.NONE : r.features;
-    var vip = new ServiceTable.Prefix(Rig.ip(family.vip), family == Family.IPV6 ? 128 : 32);
+    var vip =
+        new ServiceTable.Prefix(Rig.ip(vipWithLastDigit(0)), family == Family.IPV6 ? 120 : 24);
     var rule = new MarkRule(7, version(), "", null, vip, null, Ports.ALL, Ports.ALL);
     r.rig.apply(
         new ServiceTable(
@@ -132,6 +133,10 @@ class SharedClientPortTest {
                 new ServiceTable.Service(
                     key, Scheduling.of("rr"), persistence, features, List.of(server))),
             key.mark() == 0 ? List.of() : List.of(rule)));
+  }
+
+  private String vipWithLastDigit(int digit) {
+    return family.vip.substring(0, family.vip.length() - 1) + digit;
   }
 
   private int version() {
@@ -276,21 +281,69 @@ class SharedClientPortTest {
   }
 
   @Test
+  void aPortThatTheClientHasUsedEarlierIsNotProbed() {
+    run((_, r) -> {
+      serve(r, mark(), NAT, 0, Persistence.NONE);
+      Segment syn = r.syn(CLIENT_PORT, 80);
+      String otherVip = vipWithLastDigit(8);
+      Segment earlier =
+          r.forward(
+              new Segment(
+                  syn.from(),
+                  CLIENT_PORT,
+                  otherVip,
+                  80,
+                  FIRST,
+                  0,
+                  Frame.SYN,
+                  new byte[0],
+                  new byte[0]));
+      r.forward(earlier.answer(0, earlier.sequence() + 1, Frame.RST | Frame.ACK));
+      r.pass(30);
+      Connection live = connect(r, 443);
+      r.pass(30);
+      assertThat(r.send(syn)).isNull();
+      r.rig.plane.onSignals();
+      assertThat(r.rig.plane.takeCollisionProbes()).isEmpty();
+      assertWorks(r, live);
+    });
+  }
+
+  @Test
+  void aDatagramGetsAnotherLocalPortIfItsOwnIsTakenAtTheSecondPort() {
+    run((ports, r) -> {
+      r.persistent();
+      serve(r, Rig.key(Protocol.UDP, family.vip, 0), FULLNAT, 0, r.persistence);
+      PortRig.startAtFirstPort(r.rig.plane);
+      Ends other = exchange(ports, 2, 2001);
+      PortRig.startAtFirstPort(r.rig.plane);
+      assertThat(exchange(ports, 1, 2000).port()).isEqualTo(other.port());
+
+      Ends moved = exchange(ports, 1, 2001);
+      assertThat(moved.port()).isNotEqualTo(other.port());
+      assertThat(exchange(ports, 1, 2001).port()).isEqualTo(moved.port());
+      assertThat(exchange(ports, 2, 2001).port()).isEqualTo(other.port());
+    });
+  }
+
+  /** Sends a datagram and its reply, and returns the datagram as the server got it. */
+  private Ends exchange(PortRig ports, int client, int toPort) {
+    var datagram =
+        new Ends(family.clients + client, CLIENT_PORT, family.vip, toPort, Ends.DATAGRAM);
+    Ends sent = Objects.requireNonNull(ports.send(datagram), "the datagram was dropped");
+    var reply = new Ends(sent.to(), sent.toPort(), sent.from(), sent.port(), Ends.DATAGRAM);
+    assertThat(ports.send(reply)).extracting("port", "to").containsExactly(toPort, datagram.from());
+    return sent;
+  }
+
+  @Test
   void datagramsToTwoPortsKeepOneLocalPort() {
     run((ports, r) -> {
       r.persistent();
       serve(r, Rig.key(Protocol.UDP, family.vip, 0), FULLNAT, 0, r.persistence);
       var localPorts =
           Stream.of(2000, 2001, 2000, 2001)
-              .map(toPort -> {
-                var datagram =
-                    new Ends(family.clients + 1, CLIENT_PORT, family.vip, toPort, Ends.DATAGRAM);
-                Ends sent = Objects.requireNonNull(ports.send(datagram));
-                var reply =
-                    new Ends(sent.to(), sent.toPort(), sent.from(), sent.port(), Ends.DATAGRAM);
-                assertThat(Objects.requireNonNull(ports.send(reply)).port()).isEqualTo(toPort);
-                return sent.port();
-              })
+              .map(toPort -> exchange(ports, 1, toPort).port())
               .toList();
       assertThat(localPorts).containsOnly(localPorts.getFirst());
     });

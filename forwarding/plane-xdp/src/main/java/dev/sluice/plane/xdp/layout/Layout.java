@@ -242,6 +242,7 @@ public final class Layout {
   public static final int MIGRATED_HALF_OPEN = 1;
   public static final int MIGRATED_FOREIGN = 2;
   public static final int MIGRATED_RECORDED = 3;
+  public static final int MIGRATED_UNDATED = 4;
   public static final int CONNS_AT_ONCE = 96;
   public static final int ONE_RECYCLED = 0x100;
   public static final int OUTCOME_NO_ROOM = 0;
@@ -674,6 +675,7 @@ public final class Layout {
     public static final int STATE = 7; // __u8
     public static final int SINCE = 8; // __u32
     public static final int STAMP = 12; // __u32
+    public static final int ORIGINAL_FIRST = 12; // __u32
 
     private ProxiedPort() {}
   }

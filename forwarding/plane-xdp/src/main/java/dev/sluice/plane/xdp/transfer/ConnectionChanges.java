@@ -55,6 +55,9 @@ final class ConnectionChanges {
   private final Revisits revisits;
   private final BitSet withheld = new BitSet();
 
+  /** Ways that a round could not send yet. */
+  private final BitSet postponed = new BitSet();
+
   /**
    * A mark for each way: the look in the upper half, the reported entry in the lower one. 0: none.
    */
@@ -164,6 +167,11 @@ final class ConnectionChanges {
     flags.note(way);
   }
 
+  /** Has the next look report the entry once more, even if its connection has ended. */
+  void postpone(long way) {
+    postponed.set((int) way);
+  }
+
   /** Has the next look scan the table, as entries that were ignored matter now. */
   void rescan() {
     complete = false;
@@ -171,7 +179,7 @@ final class ConnectionChanges {
 
   /** Whether the next look can wait for a second. */
   boolean isQuiet() {
-    return complete && flags.isEmpty() && !revisits.isDueWithin(second);
+    return complete && flags.isEmpty() && postponed.isEmpty() && !revisits.isDueWithin(second);
   }
 
   /**
@@ -215,6 +223,8 @@ final class ConnectionChanges {
         SharedMemory.getLong(config, Layout.Config.SPILLED) != 0
             && (int) SharedMemory.getLong(config, Layout.Config.SETS_IN_USE) + 1
                 == capacity / Layout.WAYS;
+    postponed.stream().forEach(way -> report(way, (int) marks.get(way)));
+    postponed.clear();
     if (scans) {
       flags.start(QUIET_SECONDS * second);
       scan();

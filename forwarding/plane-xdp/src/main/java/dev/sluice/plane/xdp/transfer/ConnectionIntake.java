@@ -96,7 +96,7 @@ final class ConnectionIntake {
         } else if (place.equals(Place.FULL)) {
           crowded++;
         } else if (!isHalfOpen(c)) {
-          keys[written++] = enter(c, place, writer, Kind.FOREIGN, now);
+          keys[written++] = enter(c, place, writer, c.undated() ? Kind.UNDATED : Kind.FOREIGN, now);
         } else {
           halfOpen = true;
           keys[written++] = enter(c, place, handshakes, Kind.RECORDED, now);

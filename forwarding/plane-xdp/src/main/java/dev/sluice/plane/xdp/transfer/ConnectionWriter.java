@@ -31,6 +31,8 @@ final class ConnectionWriter {
     HALF_OPEN(Layout.MIGRATED_HALF_OPEN),
     /** Another director's, whose clock runs a little differently. */
     FOREIGN(Layout.MIGRATED_FOREIGN),
+    /** The same from a director that does not send its clock. */
+    UNDATED(Layout.MIGRATED_UNDATED),
     /** Another director's handshake, or the template that it implies. */
     RECORDED(Layout.MIGRATED_RECORDED);
 

@@ -11,6 +11,7 @@ import dev.sluice.plane.xdp.maps.PortIndex;
 import dev.sluice.plane.xdp.maps.PortTable;
 import java.lang.foreign.Arena;
 import java.net.InetAddress;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,10 +20,12 @@ import org.jspecify.annotations.Nullable;
 final class LocalPorts {
   private static final int FTP_PORT = 21;
 
-  /** One search of all ports of a server costs about as much as indexing so many local ports. */
-  private static final int INDEXED_PER_SEARCH = 1 << 17;
+  /** A search reads up to 65,535 slots. */
+  private static final int MAX_SEARCHES_PER_ROUND = 4;
 
   private final PortTable table;
+  private final IntSupplier clock;
+  private final int jiffiesPerSecond;
 
   /** The ports of servers that searches have found last. Most services use very few. */
   private final int[] recentPorts = new int[64];
@@ -32,20 +35,56 @@ final class LocalPorts {
   /** Of this round. */
   private int searches;
 
-  private @Nullable PortIndex index;
+  private @Nullable Index index;
+  private boolean indexedInThisRound;
+  private long postponed;
 
-  LocalPorts(PlaneMaps maps) {
+  /**
+   * Building it reads the whole table, so it serves all rounds of a second.
+   *
+   * @param builtAt jiffies
+   */
+  private record Index(PortIndex ports, Arena arena, int builtAt) {}
+
+  /**
+   * @param clock jiffies
+   */
+  LocalPorts(PlaneMaps maps, IntSupplier clock, int jiffiesPerSecond) {
     table = PortTable.of(maps);
-  }
-
-  /** A round begins, which may have connections that the index lacks. */
-  void beginRound() {
-    searches = 0;
-    index = null;
+    this.clock = clock;
+    this.jiffiesPerSecond = jiffiesPerSecond;
   }
 
   /**
-   * The port of a connection with full NAT; null: it has none yet.
+   * A round begins, which may have connections that the index lacks.
+   *
+   * @param fullCopy none of the present connections may be postponed
+   */
+  void beginRound(boolean fullCopy) {
+    searches = 0;
+    indexedInThisRound = false;
+    if (fullCopy
+        || (index != null
+            && Integer.compareUnsigned(clock.getAsInt() - index.builtAt, jiffiesPerSecond) >= 0)) {
+      close();
+    }
+  }
+
+  /** How often {@link #of} has returned null because the port has to wait for the next index. */
+  long postponed() {
+    return postponed;
+  }
+
+  /** Frees the index. */
+  void close() {
+    if (index != null) {
+      index.arena.close();
+      index = null;
+    }
+  }
+
+  /**
+   * The port of a connection with full NAT; null: it has none yet, or see {@link #postponed}.
    *
    * @param way the entry's place in its table
    * @param to of a service by firewall mark, as far as it is known
@@ -80,6 +119,7 @@ final class LocalPorts {
   }
 
   /** An entry does not say which port of its server it goes to. A round with many gets an index. */
+  @SuppressWarnings("MustBeClosedChecker") // close() frees the index
   private @Nullable LocalPort search(
       long key,
       boolean halfOpen,
@@ -88,13 +128,21 @@ final class LocalPorts {
       Server server,
       Protocol protocol) {
     InetAddress real = server.real().address();
-    LocalPort found;
-    if (searches++ < table.size() / INDEXED_PER_SEARCH + 1) {
+    int family = AddressBytes.family(real);
+    LocalPort found = index == null ? null : index.ports.of(key, halfOpen, way, family);
+    if (found != null || indexedInThisRound) {
+      return found;
+    }
+    if (searches < MAX_SEARCHES_PER_ROUND) {
+      searches++;
       found = table.search(key, given, real, protocol);
+    } else if (index == null) {
+      Arena arena = Arena.ofShared(); // each link reads on its own thread
+      index = new Index(new PortIndex(table, arena), arena, clock.getAsInt());
+      indexedInThisRound = true;
+      found = index.ports.of(key, halfOpen, way, family);
     } else {
-      PortIndex all = index != null ? index : new PortIndex(table, Arena.ofAuto());
-      index = all;
-      found = all.of(key, halfOpen, way, AddressBytes.family(real));
+      postponed++;
     }
     if (found != null) {
       recentPorts[nextRecent] = found.serverPort();

@@ -123,7 +123,7 @@ public final class SharedConnections implements ConnectionStore {
     marks = new ConnectionChanges(maps, jiffiesPerSecond, new ServiceRules());
     calls = new SipCalls(maps.map(Layout.CALLS_MAP));
     destinations = new ClientDestinations(maps.map(Layout.ASKERS_MAP));
-    ports = new LocalPorts(maps);
+    ports = new LocalPorts(maps, clock, jiffiesPerSecond);
     reals = new RealServerRecords(maps.reals);
   }
 
@@ -263,6 +263,7 @@ public final class SharedConnections implements ConnectionStore {
   /** The tables go. From now on nothing changes. */
   public synchronized void close() {
     closed = true;
+    ports.close();
   }
 
   @Override
@@ -272,7 +273,7 @@ public final class SharedConnections implements ConnectionStore {
     }
     if (from == 0) {
       destinations.forget();
-      ports.beginRound();
+      ports.beginRound(after == 0);
     }
     var page = new PageBuilder((int) after);
     long place = from == 0 ? begin((int) after) : from;
@@ -416,9 +417,12 @@ public final class SharedConnections implements ConnectionStore {
       if (server == null || !marks.reports(state)) {
         return;
       }
+      long postponed = ports.postponed();
       SharedConnection made = connection(at, key, server, real, state, idle(now - seen));
       SharedMemory.keepReadsInOrder();
-      if (made != null
+      if (ports.postponed() != postponed) {
+        marks.postpone(way); // the next index has its local port
+      } else if (made != null
           && made.detail() instanceof LocalPort port
           && port.numbers().proxied() == Layout.PROXY_WAITING) {
         marks.again(way); // its numbers are not known yet, and its state will not say when
