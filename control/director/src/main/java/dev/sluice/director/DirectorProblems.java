@@ -26,6 +26,7 @@ record DirectorProblems(Parts parts) {
     return Stream.of(
             plane(),
             uncheckedNodes(),
+            parts.localServers().problems(),
             missing.stream().map(vip -> unreachable(vip).criticalIf(onlyMaster)).toList(),
             announced == null ? List.<Problem>of() : announced.problems(),
             parts.floating().problems(),

@@ -74,8 +74,8 @@ class BothServeTest {
     assertThat(two.director.verb("doctor", "-f", file).out()).doesNotContain("is on lo");
 
     restartSluiceAlone(one, two);
-    reboot(one, two);
-    reboot(two, one);
+    reboot(one, two, false);
+    reboot(two, one, true);
     killNginx(two, one);
     cutPower(one, two);
   }
@@ -114,9 +114,6 @@ class BothServeTest {
                 "--server=" + two.address)
             .orThrow();
     assertThat(steps).doesNotContain("realserver");
-    // A connection that ended during a move of the VIP may hold a drain up for this long.
-    Files.writeString(
-        file, Files.readString(file).replace("lb_kind DR", "lb_kind DR\n  drain_idle 5"));
     assertThat(ApplyAllTest.run(one.director, "apply", file.toString(), "--all", ssh).orThrow())
         .contains("is active on lb1, lb2");
     awaitMaster(one);
@@ -137,7 +134,7 @@ class BothServeTest {
     assertNothingFailed("sluice starts and takes the VIP back", one, two);
   }
 
-  private void reboot(Machine machine, Machine other) {
+  private void reboot(Machine machine, Machine other, boolean slowPort) {
     machine.director.awaitInStep();
     other.director.awaitInStep();
     long begun = System.nanoTime();
@@ -150,13 +147,13 @@ class BothServeTest {
     assertThat(refused.status()).as("the last server").isEqualTo(3);
     assertThat(refused.err()).has(phrases("--force"));
 
-    boot(machine);
+    boot(machine, slowPort);
     machine.director.awaitBackupOf("web", other.address);
     machine.director.awaitInStep();
+    lab.await("the standby", () -> machine.director.vrrp("web").get("stands_back_since").present());
     assertNothingFailed(machine.name() + " is drained and rebooted");
     assertNothingFailed(machine.name() + " stays out", other);
     assertThat(machine.director.vrrpState("web")).isEqualTo("BACKUP");
-    assertThat(machine.director.vrrp("web").get("stands_back_since").present()).isTrue();
 
     System.out.print(machine.director.verb("undrain", "machine").orThrow());
     assertNothingFailed(machine.name() + " is brought back", machine, other);
@@ -168,7 +165,7 @@ class BothServeTest {
   private void killNginx(Machine machine, Machine other) {
     long killed = System.nanoTime();
     machine.nginx.process().kill();
-    other.director.awaitReal(machine.address, "DOWN");
+    other.director.awaitReal(machine.address, "down");
     List<Download> ended = downloads.awaitOutcomes();
     List<Probe.Sample> requests = probe.awaitOutcomes(Lab.PATIENCE);
     report("nginx is killed", requests, ended);
@@ -181,7 +178,7 @@ class BothServeTest {
         .noneMatch(download -> download.server().equals(other.name()));
 
     machine.nginx.restart();
-    other.director.awaitReal(machine.address, "UP");
+    other.director.awaitReal(machine.address, "up");
     assertNothingFailed("nginx is back", machine, other);
   }
 
@@ -192,7 +189,7 @@ class BothServeTest {
     master.director.process().kill();
     master.nginx.process().kill();
     awaitMaster(other);
-    other.director.awaitReal(master.address, "DOWN");
+    other.director.awaitReal(master.address, "down");
 
     List<Download> ended = downloads.awaitOutcomes();
     List<Probe.Sample> requests = probe.awaitOutcomes(Lab.PATIENCE);
@@ -207,11 +204,11 @@ class BothServeTest {
 
   private void switchOff(Machine machine) {
     machine.nginx.process().kill();
-    network.segment.cut(machine.host());
+    network.segment.isolate(machine.host());
   }
 
   /** Only the state directory survives. As on a real machine, nginx is up before sluice. */
-  private void boot(Machine machine) {
+  private void boot(Machine machine, boolean slowPort) {
     Host host = machine.host();
     host.ip("address", "del", VIP + "/32", "dev", "lo");
     host.ip("neigh", "flush", "all");
@@ -230,9 +227,15 @@ class BothServeTest {
         "d",
         "-delete");
     assertThat(Files.exists(runtime.resolve("standing-back"))).isFalse();
-    network.segment.mend(host);
+    if (!slowPort) {
+      network.segment.readmit(host);
+    }
     machine.nginx.restart();
     machine.director.start();
+    if (slowPort) {
+      awaitMaster(machine);
+      network.segment.readmit(host);
+    }
   }
 
   private void awaitMaster(Machine machine) {

@@ -5,6 +5,7 @@ import dev.sluice.api.ExitCode;
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
@@ -24,8 +25,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ParseResult;
@@ -81,7 +84,9 @@ public final class MachineCall {
     Integer given = new ServiceChangeCall(verb, line).keep();
     Integer keep = given != null || force ? given : Integer.valueOf(1);
     Long seconds = nanos == null ? null : Math.max(1, Duration.ofNanos(nanos).toSeconds());
-    List<String> servers = ownServers(status());
+    StatusReport status = status();
+    List<String> servers = ownServers(status);
+    LocalConnections sockets = LocalConnections.of(status, servers);
     List<ServiceChange> changes =
         changes(
             servers,
@@ -89,10 +94,14 @@ public final class MachineCall {
                 new ServiceChange(
                         ServiceChange.Operation.DRAIN, null, server, null, seconds, then, null)
                     .keeping(keep));
-    return printingJson(() -> drain(servers, changes, nanos));
+    return printingJson(() -> drain(servers, changes, sockets, nanos));
   }
 
-  private int drain(List<String> servers, List<ServiceChange> changes, @Nullable Long nanos) {
+  private int drain(
+      List<String> servers,
+      List<ServiceChange> changes,
+      LocalConnections sockets,
+      @Nullable Long nanos) {
     long now = System.nanoTime();
     // Both are tried first, so that a refusal of either changes nothing.
     if (!changeServers(changes, true) || orderDirector(false, true, now) != ExitCode.OK) {
@@ -105,15 +114,28 @@ public final class MachineCall {
     if (!changeServers(changes, false)) {
       return ExitCode.NO;
     }
-    // The VIP moves last. A connection that ends just as it moves may keep its entry, and the wait
-    // would then last until drain_idle.
-    int status = await(ServerWait.Until.DRAINED, servers, nanos == null ? null : begun + nanos);
+    // The VIP moves last: a connection that ends just as it moves may keep its entry.
+    var idle = new AtomicLong();
+    int status =
+        await(
+            ServerWait.Until.DRAINED,
+            servers,
+            nanos == null ? null : begun + nanos,
+            ofDaemon -> {
+              ServerWaitAnswer answer = sockets.correct(ofDaemon);
+              idle.addAndGet(answer.done() ? answer.idle() : 0);
+              return answer;
+            });
     if (orderDirector(false, false, now) != ExitCode.OK) {
       complain(
           "the server is drained, but the director is not: repeat the command, or run " + UNDRAIN);
       return ExitCode.FAILED;
     }
-    if (status == ExitCode.OK) {
+    if (status == ExitCode.OK && idle.get() > 0) {
+      complain(
+          "idle connections may be left, and a shutdown would break them; this machine stays drained until "
+              + UNDRAIN);
+    } else if (status == ExitCode.OK) {
       say(
           "this machine can be shut down; it stays drained until "
               + UNDRAIN
@@ -137,15 +159,19 @@ public final class MachineCall {
     if (!changeServers(changes, dryRun)) {
       return ExitCode.NO;
     }
-    if (!dryRun && await(ServerWait.Until.UP, servers, end) != ExitCode.OK) {
+    if (!dryRun && await(ServerWait.Until.UP, servers, end, answer -> answer) != ExitCode.OK) {
       complain(
           "the server gets clients as soon as its checks pass; the director is unchanged: repeat"
               + " the command then");
       return ExitCode.NO;
     }
-    return isOnStandby(status())
-        ? orderDirector(true, dryRun, dryRun ? System.nanoTime() : end)
-        : ExitCode.OK;
+    if (isOnStandby(status())) {
+      return orderDirector(true, dryRun, dryRun ? System.nanoTime() : end);
+    }
+    // A drained director serves while no other one does. The order is refused, but ends its drain.
+    var order = new DirectorOrder(true, false, true, dryRun, context.terminal().user());
+    var _ = DirectorCall.askUntil(context, new Request.Director(order), true, System.nanoTime());
+    return ExitCode.OK;
   }
 
   private static boolean isOnStandby(StatusReport status) {
@@ -227,11 +253,15 @@ public final class MachineCall {
     return status;
   }
 
-  private int await(ServerWait.Until until, List<String> servers, @Nullable Long end) {
+  private int await(
+      ServerWait.Until until,
+      List<String> servers,
+      @Nullable Long end,
+      UnaryOperator<ServerWaitAnswer> correction) {
     for (String server : servers) {
       Long left = end == null ? null : Math.max(0, end - System.nanoTime());
       int status =
-          ServerWaitCall.await(new ServerWait(until, null, server, 1), context, left)
+          ServerWaitCall.await(new ServerWait(until, null, server, 1), context, left, correction)
               .orElseThrow(() ->
                   CommandException.failed(
                       "the daemon is older than this command and cannot wait: restart it"));

@@ -10,6 +10,8 @@ import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.command.WaitProgress;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** {@code --wait} of {@code drain} and {@code undrain}: asks the daemon until it is over. */
@@ -26,25 +28,34 @@ final class ServerWaitCall {
    */
   static OptionalInt await(
       ServerWait.Until until, ServiceChangeCall call, Verb.Context context, @Nullable Long nanos) {
-    return await(new ServerWait(until, call.service(), call.real(), 1), context, nanos);
+    return await(
+        new ServerWait(until, call.service(), call.real(), 1), context, nanos, answer -> answer);
   }
 
-  /** The same for the servers that {@code wait} names. */
-  static OptionalInt await(ServerWait wait, Verb.Context context, @Nullable Long nanos) {
+  /** The same for the servers that {@code wait} names, with a correction of each answer. */
+  static OptionalInt await(
+      ServerWait wait,
+      Verb.Context context,
+      @Nullable Long nanos,
+      UnaryOperator<ServerWaitAnswer> correction) {
     var request = new Request.Wait(wait);
     long begun = System.nanoTime();
     var progress = new WaitProgress(context.terminal().err()::println);
     while (true) {
-      ServerWaitAnswer answer = ask(context, request).orElse(null);
-      if (answer == null) {
+      ServerWaitAnswer ofDaemon = ask(context, request).orElse(null);
+      if (ofDaemon == null) {
         return OptionalInt.empty();
       }
+      ServerWaitAnswer answer = correction.apply(ofDaemon);
       boolean late = nanos != null && System.nanoTime() - begun >= nanos - SECOND / 2;
       if (answer.done() || answer.futile() || late) {
         answer.notes().forEach(context.terminal()::complain);
         return OptionalInt.of(end(wait.until(), answer, context));
       }
       progress.show(answer.waitingFor());
+      if (ofDaemon.done()) {
+        LockSupport.parkNanos(SECOND); // the daemon would answer at once
+      }
     }
   }
 

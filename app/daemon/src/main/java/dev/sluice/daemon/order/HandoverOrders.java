@@ -45,6 +45,9 @@ public final class HandoverOrders {
   /** The time that a disk has for a small file. */
   private static final long STORE_MILLIS = 1_000;
 
+  /** Seconds between two attempts to resume a machine's drain; each asks the peers. */
+  private static final int RESUME_TICKS = 10;
+
   private final DirectorLoop director;
   private final Consumer<JournalEvent> journal;
   private final Executor disk = StateFile.thread();
@@ -58,6 +61,7 @@ public final class HandoverOrders {
   private volatile @Nullable Set<String> returning;
 
   private volatile boolean directorDrained;
+  private int interruptedTicks;
   private final AtomicLong numbers = new AtomicLong();
   private final Map<Long, CompletableFuture<Order.Outcome>> waiting = new ConcurrentHashMap<>();
   private volatile CompletableFuture<Void> storing = CompletableFuture.completedFuture(null);
@@ -113,6 +117,12 @@ public final class HandoverOrders {
       if (replacesRestartDrain(order, result)) {
         forgetRestartDrain();
       }
+      if (order instanceof Order.Switchover switchover
+          && switchover.order().back()
+          && result instanceof Order.Switched(SwitchoverAnswer answer)
+          && answer.result().tookEffect()) {
+        machine.end();
+      }
       storing.copy().completeOnTimeout(null, STORE_MILLIS, TimeUnit.MILLISECONDS).join();
       return switch (result) {
         case Order.Failed(Failure failure) -> Answer.of(failure);
@@ -130,10 +140,11 @@ public final class HandoverOrders {
       return sites.file();
     }
     boolean holds = answer.result() == MoveResult.DONE || answer.result() == MoveResult.BEGUN;
-    if (drain.back()) {
+    if (drain.back() && !drain.dryRun() && (isCarriedOut(answer) || switchovers().isEmpty())) {
+      machine.end();
       machine.file().await(STORE_MILLIS);
-    } else if (holds && drain.survivesReboot() != null) {
-      machine.begin();
+    } else if (!drain.back() && holds && drain.survivesReboot() != null) {
+      machine.begin(switchovers());
       return machine.file();
     }
     return drained;
@@ -219,9 +230,21 @@ public final class HandoverOrders {
     if (names != null && !directorDrained && Collections.disjoint(names, switchovers().keySet())) {
       forgetRestartDrain();
     }
+    resumeMachineDrain();
     drained.tick();
     machine.file().tick();
     sites.file().tick();
+  }
+
+  /**
+   * Repeats the drain of a director that was elected, as after a boot behind a slow switch port.
+   * The order is refused until another director is fit. Nobody waits for its answer.
+   */
+  private void resumeMachineDrain() {
+    if (machine.isInterrupted() && waiting.isEmpty() && ++interruptedTicks % RESUME_TICKS == 0) {
+      var order = new DirectorOrder(false, false, true, false, "'sluice drain machine'");
+      director.post(new Input.Ordered(numbers.incrementAndGet(), new Order.DrainDirector(order)));
+    }
   }
 
   /** The orders that are not stored. */

@@ -11,12 +11,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A copy of the director's standby in the state directory, for a drain that a reboot must not end.
- * It follows the standby until that has ended. The file has a line with the time and the name of
- * each instance, and one with only a time if announced addresses are drained. Thread-safe.
+ * Only an operator ends it: a director that was elected for lack of another returns to standby. The
+ * file has a line with the time and the name of each instance, and one with only a time if
+ * announced addresses are drained. Thread-safe.
  */
 final class MachineDrain {
   private final StateFile file;
   private boolean active;
+  private boolean interrupted;
   private Map<String, Instant> instances = Map.of();
   private @Nullable Instant announcedSince;
 
@@ -52,27 +54,42 @@ final class MachineDrain {
     return active ? announcedSince : null;
   }
 
-  /** Makes the present standby, or the one that is just beginning, survive a reboot. */
-  synchronized void begin() {
+  /** Makes the present standby, which may be just beginning, survive a reboot. */
+  synchronized void begin(Map<String, Instant> standby) {
+    instances = standby;
+    interrupted = false;
     active = true;
     write();
   }
 
+  /** Ends it, on an operator's order. */
+  synchronized void end() {
+    if (active) {
+      active = false;
+      file.keep(null);
+    }
+  }
+
+  /** Whether its instances have left standby without an order, and should return to it. */
+  synchronized boolean isInterrupted() {
+    return active && interrupted;
+  }
+
   /** Takes the instances that are on standby now. */
   synchronized void onStandby(Map<String, Instant> since) {
-    instances = since;
-    update();
+    interrupted = active && since.size() < instances.size();
+    if (!interrupted) {
+      instances = since;
+    }
+    if (active) {
+      write();
+    }
   }
 
   /** Takes since when the announced addresses are drained; null: they are not. */
   synchronized void onAnnounced(@Nullable Instant since) {
     announcedSince = since;
-    update();
-  }
-
-  private void update() {
     if (active) {
-      active = !instances.isEmpty() || announcedSince != null;
       write();
     }
   }

@@ -26,11 +26,11 @@ class MachineDrainTest {
   }
 
   @Test
-  void aMachinesDrainSurvivesRebootsUntilItsStandbyEnds() {
+  void aMachinesDrainSurvivesRebootsUntilAnOperatorEndsIt() {
     MachineDrain drain = boot();
     drain.onStandby(STANDBY);
     drain.onAnnounced(SINCE);
-    drain.begin();
+    drain.begin(STANDBY);
 
     drain = boot();
     assertThat(drain.instances()).isEqualTo(STANDBY);
@@ -39,6 +39,14 @@ class MachineDrainTest {
     assertThat(boot().instances()).isEqualTo(STANDBY);
 
     drain.onStandby(Map.of());
+    assertThat(drain.isInterrupted()).as("elected for lack of a peer").isTrue();
+    assertThat(boot().instances()).isEqualTo(STANDBY);
+    drain.onStandby(STANDBY);
+    assertThat(drain.isInterrupted()).isFalse();
+
+    drain.end();
+    drain.onStandby(Map.of());
+    assertThat(drain.isInterrupted()).isFalse();
     drain.onStandby(STANDBY);
     assertThat(boot().instances()).as("a later plain drain").isEmpty();
   }
@@ -46,7 +54,7 @@ class MachineDrainTest {
   @Test
   void theStandbyMayBeginAfterTheAnswer() {
     MachineDrain drain = boot();
-    drain.begin();
+    drain.begin(Map.of());
     drain.onStandby(STANDBY);
     assertThat(boot().instances()).isEqualTo(STANDBY);
   }

@@ -307,6 +307,10 @@ public enum ProblemCode {
       WARNING,
       "This director has missed an `apply --all`, so it does not take clients from a director that has the change.",
       "run 'sluice apply --from NAME' here, with the name of a director that has the change"),
+  LOCAL_SERVER_UNPREPARED(
+      WARNING,
+      "This backup is also a real server with direct routing, but lacks the VIP, because IPVS forwards.",
+      "use 'lvs_plane xdp'; or run 'sluice realserver add VIP --persist' here, and set lvs_sync_daemon and 'backup_only 1'"),
   PLANE_FALLBACK(
       WARNING,
       "eBPF cannot be used on this machine, so the kernel's IPVS forwards, which has fewer features.",

@@ -210,6 +210,12 @@ public final class AddressTable {
     return known.nowhere().contains(address) ? Serving.UNROUTED : Serving.ABSENT;
   }
 
+  /** Whether the kernel is known not to accept packets for this address. */
+  public boolean lacks(InetAddress address) {
+    HostAddresses known = host;
+    return known != null && !known.local().contains(address);
+  }
+
   /** Whether this machine has an address in a network, other than a virtual one. */
   public boolean hasOwnAddressIn(Net network) {
     return own().anyMatch(network::contains);

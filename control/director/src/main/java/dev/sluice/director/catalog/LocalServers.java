@@ -1,5 +1,8 @@
 package dev.sluice.director.catalog;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.service.VirtualServer;
@@ -9,6 +12,7 @@ import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Outbox;
+import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.util.Collection;
 import java.util.HashSet;
@@ -66,6 +70,19 @@ public final class LocalServers {
         addresses.reread();
       }
     }
+  }
+
+  /** The VIPs whose clients this machine's server drops, as nobody has prepared it for IPVS. */
+  public List<Problem> problems() {
+    return addresses.ofLocalServers().stream()
+        .filter(vip -> loader.behindFirewall() && addresses.lacks(vip))
+        .map(vip ->
+            ProblemCode.LOCAL_SERVER_UNPREPARED.of(
+                Subject.address(vip),
+                "this director is a real server of "
+                    + Addresses.text(vip)
+                    + ", but drops its clients: with IPVS, sluice does not put the VIP on lo"))
+        .toList();
   }
 
   /** After a runtime override, only the changed pools are read again. */

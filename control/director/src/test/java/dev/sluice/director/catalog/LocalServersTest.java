@@ -8,6 +8,7 @@ import static dev.sluice.director.testing.Blocks.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
@@ -86,6 +87,19 @@ class LocalServersTest {
     director.opensPlane = false;
     configure(PAIR + service());
     assertThat(onLoopback()).containsExactly(VIP);
+  }
+
+  @Test
+  void withIpvsABackupReportsThatItLacksTheVip() {
+    director.opensPlane = false;
+    configure(PAIR + service());
+    director.give(new Input.PlaneOpened(true));
+    assertThat(onLoopback()).isEmpty();
+    assertThat(director.warnings(ProblemCode.LOCAL_SERVER_UNPREPARED)).as("by hand").isEmpty();
+
+    director.addresses = new HostAddresses(Set.of(ONE.address()), Set.of(ONE.address()), Set.of());
+    director.give(new Input.NetworkChanged());
+    assertThat(director.warnings(ProblemCode.LOCAL_SERVER_UNPREPARED)).hasSize(1);
   }
 
   @Test
