@@ -1,20 +1,27 @@
 package dev.sluice.cli.rollout;
 
+import static dev.sluice.api.status.TrafficReport.MAX_HISTORY_SECONDS;
+
 import dev.sluice.api.rollout.Step;
 import dev.sluice.api.status.ClientCounts;
 import dev.sluice.api.status.TrafficReport;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The counts of clients that several directors report at one moment. */
 final class ClientReading {
   static final ClientReading NONE = new ClientReading();
+
+  /** The history that an update asks for first; it covers the time between two polls. */
+  private static final int UPDATE_SECONDS = 3;
 
   private final Map<String, Long> clocks = new LinkedHashMap<>();
 
@@ -27,21 +34,70 @@ final class ClientReading {
   static ClientReading take(Collection<Participant> from, Directors directors, int seconds) {
     var reading = new ClientReading();
     for (Participant director : from) {
-      directors
-          .askIfKnown(director.member(), new Step.CountClients(seconds), Step.Clients.class)
-          .map(Step.Clients::traffic)
-          .ifPresent(report -> reading.add(director.name(), report));
+      ask(director, directors, seconds).ifPresent(report -> reading.add(director.name(), report));
     }
     return reading;
   }
 
-  private void add(String director, TrafficReport report) {
-    clocks.put(director, report.seconds());
-    for (TrafficReport.Service service : report.services()) {
-      if (!service.removed()) {
-        services.computeIfAbsent(service.service(), _ -> new HashMap<>()).put(director, service);
+  /** Returns this reading with the seconds that have passed since, and fetches only those. */
+  ClientReading update(Collection<Participant> from, Directors directors) {
+    var next = new ClientReading();
+    for (Participant director : from) {
+      String name = director.name();
+      TrafficReport report = ask(director, directors, UPDATE_SECONDS).orElse(null);
+      if (report == null) {
+        continue;
+      }
+      long elapsed = report.seconds() - clocks.getOrDefault(name, 0L);
+      if (elapsed < 0 || elapsed > UPDATE_SECONDS) {
+        ask(director, directors, MAX_HISTORY_SECONDS).ifPresent(whole -> next.add(name, whole));
+      } else {
+        next.add(name, report);
+        services.values().stream()
+            .filter(reports -> reports.containsKey(name))
+            .forEach(reports -> next.prepend(name, reports.get(name), (int) elapsed));
       }
     }
+    return next;
+  }
+
+  private static Optional<TrafficReport> ask(
+      Participant director, Directors directors, int seconds) {
+    return directors
+        .askIfKnown(director.member(), new Step.CountClients(seconds), Step.Clients.class)
+        .map(Step.Clients::traffic);
+  }
+
+  private void add(String director, TrafficReport report) {
+    clocks.put(director, report.seconds());
+    report.services().forEach(service -> reportsOf(service).put(director, service));
+  }
+
+  private Map<String, TrafficReport.Service> reportsOf(TrafficReport.Service service) {
+    return services.computeIfAbsent(service.service(), _ -> new HashMap<>());
+  }
+
+  /** Puts a report that is {@code elapsed} seconds old before the director's current one. */
+  private void prepend(String director, TrafficReport.Service earlier, int elapsed) {
+    TrafficReport.Service current = reportsOf(earlier).get(director);
+    List<ClientCounts> history = new ArrayList<>(earlier.history());
+    history.addAll(
+        current == null
+            ? Collections.nCopies(elapsed, ClientCounts.NONE)
+            : last(current.history(), elapsed));
+    TrafficReport.Service newest = current == null ? earlier : current;
+    reportsOf(earlier)
+        .put(
+            director,
+            new TrafficReport.Service(
+                newest.service(),
+                newest.name(),
+                newest.blindSpot(),
+                last(history, MAX_HISTORY_SECONDS)));
+  }
+
+  private static List<ClientCounts> last(List<ClientCounts> history, int seconds) {
+    return history.subList(Math.max(0, history.size() - seconds), history.size());
   }
 
   /** Whether this director has reported its counts. */

@@ -7,6 +7,7 @@ import dev.sluice.api.loss.LossJudge;
 import dev.sluice.api.loss.LossJudge.Finding;
 import dev.sluice.api.loss.LossJudge.Result;
 import dev.sluice.api.loss.ServiceImpact;
+import dev.sluice.api.status.ClientCounts;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -22,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * of the whole cluster would hide the loss of a small site.
  */
 final class SiteClients {
+  /** Clients can reach an address by its old route until their neighbor caches have expired. */
+  private static final int NEIGHBOR_CACHE_SECONDS = 60;
+
   private final String site;
   private final List<Participant> members;
   private final Directors directors;
@@ -39,6 +43,10 @@ final class SiteClients {
     private final ServiceImpact impact;
     private ClientBaseline baseline = ClientBaseline.IDLE;
     private Finding finding = new Finding(Result.TOO_FEW, "");
+    private boolean routeProven;
+
+    /** What the directors cannot see of its clients; null: they see every outcome. */
+    private @Nullable String blindSpot;
 
     Service(ServiceImpact impact) {
       this.impact = impact;
@@ -62,7 +70,9 @@ final class SiteClients {
   }
 
   private static boolean isUnaffected(ServiceImpact impact) {
-    return impact.kind() == ServiceImpact.Kind.KEPT && impact.blindSpot() == null;
+    return impact.kind() == ServiceImpact.Kind.KEPT
+        && impact.blindSpot() == null
+        && impact.risks().isEmpty();
   }
 
   /** What messages about this site begin with. */
@@ -84,6 +94,7 @@ final class SiteClients {
             services.putIfAbsent(
                 s.service(), new Service(ServiceImpact.kept(s.service(), s.name()))));
     services.forEach((id, service) -> {
+      noteBlindSpot(service, reading);
       var baseline = new ClientBaseline(reading.history(id, MAX_HISTORY_SECONDS, _ -> true));
       if (baseline.perSecond() > 2 * service.baseline.perSecond()) {
         service.baseline = baseline;
@@ -91,28 +102,49 @@ final class SiteClients {
     });
   }
 
+  /** A service is missing from a reading while it has no attempts. */
+  private static void noteBlindSpot(Service service, ClientReading reading) {
+    String blindSpot = reading.blindSpot(service.impact.service());
+    if (blindSpot != null) {
+      service.blindSpot = blindSpot;
+    }
+  }
+
   /** Call this when a director's trial has begun. Earlier clients say nothing about that trial. */
   void startCounting() {
     startedAt = ticker.now();
     start = ClientReading.take(counting, directors, 0);
     latest = start;
-    services.values().forEach(service -> service.finding = new Finding(Result.TOO_FEW, ""));
+    services
+        .values()
+        .forEach(service -> {
+          service.finding = new Finding(Result.TOO_FEW, "");
+          service.routeProven = false;
+        });
   }
 
   /** Reads the counts, and returns the services that have lost their clients. */
   List<Loss> poll() {
-    int history =
-        Math.clamp(Duration.between(startedAt, ticker.now()).toSeconds(), 0, MAX_HISTORY_SECONDS);
-    latest = ClientReading.take(counting, directors, history);
-    // The first sample after the start also holds clients from before it.
-    int seconds = Math.clamp(latest.secondsSince(start) - 1, 0, history);
+    latest = latest.update(counting, directors);
+    long age =
+        Math.min(
+            latest.secondsSince(start), Duration.between(startedAt, ticker.now()).toSeconds() + 1);
+    int seconds = Math.clamp(age, 0, MAX_HISTORY_SECONDS);
     List<Loss> losses = new ArrayList<>();
     services.forEach((id, service) -> {
+      noteBlindSpot(service, latest);
+      // The history must reach back to the change to show that no client was served since.
+      ServiceImpact impact = age > seconds ? service.impact.ignoringRisks() : service.impact;
       // Missing clients may have gone to a director that does not count them.
-      ServiceImpact impact =
-          counting.size() < members.size() ? service.impact.ignoringRoute() : service.impact;
-      Finding finding =
-          LossJudge.judge(impact, service.baseline, latest.history(id, seconds, _ -> true));
+      if (service.routeProven || counting.size() < members.size()) {
+        impact = impact.ignoringRoute();
+      }
+      List<ClientCounts> history = latest.history(id, seconds, _ -> true);
+      Finding finding = LossJudge.judge(impact, service.baseline, history);
+      service.routeProven |=
+          age > NEIGHBOR_CACHE_SECONDS
+              && finding.result().hasClients()
+              && history.getLast().attempts() > 0;
       // A service stays verified when its clients leave during a long watch.
       if (finding.result() != Result.TOO_FEW || service.finding.result() == Result.SUSPECT) {
         service.finding = finding;
@@ -181,12 +213,15 @@ final class SiteClients {
       case SERVED, PARTLY_SERVED -> service.impact.blindSpot();
       case FORWARDED ->
           Objects.requireNonNullElse(
-              latest.blindSpot(service.impact.service()),
+              service.blindSpot,
               "its clients are forwarded, but sluice cannot see whether they are served");
       case SUSPECT -> "it has too little traffic to be sure, but " + service.finding.evidence();
       case TOO_FEW -> {
         if (service.baseline.hadClients()) {
-          yield "too few clients came during the trial; --watch DURATION waits longer";
+          yield service.blindSpot == null
+              ? "too few clients came during the trial; --watch DURATION waits longer"
+              : "too few clients were counted during the trial, so send a request yourself. "
+                  + service.blindSpot;
         }
         yield counting.size() < members.size()
             ? "it has too little traffic on the directors that count clients"

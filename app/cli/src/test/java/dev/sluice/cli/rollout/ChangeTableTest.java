@@ -17,6 +17,7 @@ import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.cli.rollout.FakeClients.Fate;
 import dev.sluice.cli.rollout.FakeClients.Group;
 import dev.sluice.cli.rollout.FakeClients.Rate;
+import dev.sluice.cli.rollout.FakeClients.Workers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -41,10 +42,14 @@ class ChangeTableTest extends ClientRig {
   private static final Group NEW_FLOOD =
       constant((_, onTrial) -> onTrial > 0 ? 5000 : 0, failing(UNANSWERED));
   private static final Group SCAN = constant((_, _) -> 30, failing(DENIED));
+  private static final Group HEAVY_SCAN = constant((_, _) -> 1000, failing(DENIED));
+  private static final Rate FOUR_WORKERS = new Workers(4, 1);
   private static final Group CLIENTS = steady(WEB, SERVED);
 
   private static final String SCHEDULER = edited("lb_algo wlc", "lb_algo rr");
   private static final String WRONG_ALLOW = adding("web", "allow 198.51.100.0/24");
+  private static final String RIGHT_ALLOW = adding("web", "allow 192.0.2.0/24");
+  private static final String NAT = edited("wlc\n  lb_kind DR", "wlc\n  lb_kind NAT");
 
   record Row(String name, String file, List<Group> clients, List<String> allowedLosses) {
     @Override
@@ -174,6 +179,47 @@ class ChangeTableTest extends ClientRig {
             WRONG_ALLOW,
             steady(WEB, failing(DENIED)),
             FLOOD),
+        row("the wrong allow, with four workers", WRONG_ALLOW, web(FOUR_WORKERS, failing(DENIED))),
+        row(
+            "the wrong allow, with one worker",
+            WRONG_ALLOW,
+            web(new Workers(1, 1), failing(DENIED))),
+        row(
+            "a low limit, with four workers",
+            adding("web", "max_new_connections 10"),
+            web(FOUR_WORKERS, partly(0.02, LIMIT))),
+        row(
+            "all weights 0, with four workers",
+            edited("weight 2", "weight 0"),
+            web(FOUR_WORKERS, failing(NO_SERVER))),
+        row(
+            "a limit per server that four workers soon fill",
+            edited("weight 2", "uthreshold 500"),
+            web(new Workers(4, 3), failing(NO_SERVER))),
+        row(
+            "NAT without a way back, with four workers",
+            NAT,
+            web(FOUR_WORKERS, failing(UNANSWERED))),
+        row(
+            "the wrong allow, during a scan",
+            WRONG_ALLOW,
+            steady(WEB, failing(DENIED)),
+            HEAVY_SCAN),
+        row(
+            "the wrong allow, with four workers and a scan",
+            WRONG_ALLOW,
+            web(FOUR_WORKERS, failing(DENIED)),
+            SCAN),
+        row(
+            "the wrong allow, with bursty clients and a scan",
+            WRONG_ALLOW,
+            web(BURSTS, failing(DENIED)),
+            HEAVY_SCAN),
+        row(
+            "NAT without a way back, during a SYN flood",
+            NAT,
+            steady(WEB, failing(UNANSWERED)),
+            FLOOD),
         row(
             "a small service beside a large one",
             adding("api", "deny 0.0.0.0/0"),
@@ -221,6 +267,42 @@ class ChangeTableTest extends ClientRig {
         row(
             "a load test that ends during a SYN flood",
             SCHEDULER,
+            web(ENDS_AT_ONCE, SERVED),
+            FLOOD),
+        row("the right allow, during a scan", RIGHT_ALLOW, CLIENTS, HEAVY_SCAN),
+        row("the right allow, with bursts and a scan", RIGHT_ALLOW, web(BURSTS, SERVED), SCAN),
+        row(
+            "the right allow, with rare bursts and a scan",
+            RIGHT_ALLOW,
+            web(RARE_BURSTS, SERVED),
+            SCAN),
+        row(
+            "the right allow, with bursts, steady clients and a scan",
+            RIGHT_ALLOW,
+            web(RARE_BURSTS, SERVED),
+            web((_, _) -> 2, SERVED),
+            SCAN),
+        row("the right allow, while a load test ends", RIGHT_ALLOW, web(ENDS_AT_ONCE, SERVED)),
+        row(
+            "the right allow, while a load test ends during a scan",
+            RIGHT_ALLOW,
+            web(ENDS_SOON, SERVED),
+            SCAN),
+        row(
+            "the right allow, while a load test ends during a SYN flood",
+            RIGHT_ALLOW,
+            web(ENDS_AT_ONCE, SERVED),
+            FLOOD),
+        row("the right allow, on a service that is only scanned", RIGHT_ALLOW, SCAN),
+        row("NAT that works, during a SYN flood", NAT, CLIENTS, FLOOD),
+        row(
+            "NAT that works, while a load test ends during a SYN flood",
+            NAT,
+            web(ENDS_SOON, SERVED),
+            FLOOD),
+        row(
+            "one server more, while a load test ends during a SYN flood",
+            adding("web", "real_server 192.0.2.23 80 {\n}"),
             web(ENDS_AT_ONCE, SERVED),
             FLOOD),
         row("an idle service", WRONG_ALLOW),

@@ -174,10 +174,7 @@ abstract class ClientRig extends RolloutRig {
             for (Group group : groups) {
               clients
                   .get(director - 1)
-                  .arrive(
-                      group.service(),
-                      group.rate().at(ticker.now().getEpochSecond(), onTrial[site]),
-                      changed ? group.after() : group.before());
+                  .arrive(group, ticker.now().getEpochSecond(), changed ? onTrial[site] : 0);
             }
           }
           clients.forEach(FakeClients::endSecond);

@@ -12,10 +12,12 @@ import dev.sluice.api.rollout.RolloutAnswer;
 import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.cli.rollout.FakeClients.Group;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The options and messages of a trial that is judged by clients. */
@@ -164,6 +166,52 @@ class ClientRulesTest extends ClientRig {
     watch = Duration.ofMinutes(2);
     assertThat(apply(limited).result()).isEqualTo(RolloutResult.ROLLED_BACK);
     assertThat(trials()).containsExactly("lb4", "lb3");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"30, ROLLED_BACK", "120, DONE"})
+  void aNewRouteIsProvenOnceItHasOutlastedTheNeighborCaches(int served, RolloutResult result) {
+    skipped = List.of("idle");
+    watch = Duration.ofMinutes(4);
+    start(1, List.of(new Group(WEB, (_, onTrial) -> onTrial < served ? 200 : 0, SERVED, SERVED)));
+    assertThat(apply(edited("192.0.2.10/24", "192.0.2.10/24 dev eth1")).result()).isEqualTo(result);
+  }
+
+  @Test
+  void aScanIsNotBlamedWhenClientsLeaveDuringALongWatch() {
+    skipped = List.of("idle");
+    watch = Duration.ofMinutes(3);
+    start(
+        1,
+        List.of(
+            new Group(WEB, (_, onTrial) -> onTrial < 10 ? 200 : 0, SERVED, SERVED),
+            new Group(WEB, STEADY, failing(DENIED), failing(DENIED))));
+    assertThat(apply(adding("web", "allow 192.0.2.0/24")).result()).isEqualTo(RolloutResult.DONE);
+  }
+
+  @Test
+  void watchFetchesOnlyTheNewSeconds() {
+    skipped = List.of("idle");
+    watch = Duration.ofMinutes(2);
+    start(1, List.of(steady(WEB, SERVED)));
+    List<Integer> lengths = new ArrayList<>();
+    var traffic = lb(3).traffic;
+    lb(3).traffic =
+        seconds -> {
+          lengths.add(seconds);
+          return traffic.apply(seconds);
+        };
+    assertThat(apply(SCHEDULER).result()).isEqualTo(RolloutResult.DONE);
+    // Two baselines, and the last poll after the other site's trial.
+    assertThat(lengths).filteredOn(seconds -> seconds > 3).hasSizeLessThanOrEqualTo(3);
+  }
+
+  @Test
+  void missingClientsAreReportedWithWhatTheDirectorCannotSee() {
+    start(1, List.of(new Group(WEB, STEADY, FORWARDED, UNSEEN)));
+    assertThat(apply(edited("weight 2", "uthreshold 1")).unverified())
+        .anyMatch(
+            line -> line.startsWith("site busy: web (") && line.endsWith(FakeClients.BLIND_SPOT));
   }
 
   @Test

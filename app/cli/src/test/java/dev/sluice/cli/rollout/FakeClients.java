@@ -14,6 +14,8 @@ import java.util.Random;
  * one and three seconds, and an unanswered attempt shows two seconds late.
  */
 final class FakeClients {
+  static final String BLIND_SPOT = "The director cannot see handshakes or dropped attempts";
+
   private static final int SECONDS = 1000;
 
   private final Map<String, ClientCounts[]> counts = new LinkedHashMap<>();
@@ -49,28 +51,72 @@ final class FakeClients {
   /** Clients of one service that share a fate. */
   record Group(String service, Rate rate, Fate before, Fate after) {}
 
+  /**
+   * A fixed number of workers that each wait for one connection before they open the next, as with
+   * {@code ab -c 4}. Once their attempts fail, they only repeat their SYNs, at growing intervals.
+   *
+   * @param failingFrom the second of the trial in which the workers begin to fail
+   */
+  record Workers(int count, int failingFrom) implements Rate {
+    @Override
+    public double at(long second, int onTrial) {
+      return 125 * count;
+    }
+  }
+
   FakeClients(long seed) {
     random = new Random(seed);
   }
 
   /** Counts the attempts of one group in the current second. */
-  void arrive(String service, double rate, Fate fate) {
+  void arrive(Group group, long now, int onTrial) {
+    double rate = group.rate().at(now, onTrial);
+    if (!(group.rate() instanceof Workers workers)) {
+      arrive(group.service(), rate, onTrial > 0 ? group.after() : group.before());
+    } else if (onTrial < workers.failingFrom()) {
+      arrive(group.service(), rate, group.before());
+    } else {
+      stall(group.service(), workers, group.after(), onTrial - workers.failingFrom());
+    }
+  }
+
+  private void stall(String service, Workers workers, Fate fate, int seconds) {
+    add(
+        service,
+        0,
+        new ClientCounts(Math.round(workers.at(0, 0) * fate.passing()), 0, 0, 0, 0, 0, 0, 0));
+    // A SYN that was forwarded has an entry, so its repetitions are not counted.
+    boolean forwarded = fate.reason() == FailureReason.UNANSWERED;
+    if (fate.passing() > 0 || (forwarded ? seconds == 0 : Integer.bitCount(seconds + 1) == 1)) {
+      add(service, 0, failures(fate.reason(), workers.count()));
+    }
+  }
+
+  private void arrive(String service, double rate, Fate fate) {
     long passing = poisson(rate * fate.passing());
     add(
         service,
         0,
         new ClientCounts(fate.blind() ? 0 : passing, fate.blind() ? passing : 0, 0, 0, 0, 0, 0, 0));
     if (fate.reason() != null) {
-      long n = poisson(rate * (1 - fate.passing()));
+      ClientCounts failed = failures(fate.reason(), poisson(rate * (1 - fate.passing())));
       switch (fate.reason()) {
-        case DENIED -> repeat(service, new ClientCounts(0, 0, n, 0, 0, 0, 0, 0));
-        case LIMIT -> repeat(service, new ClientCounts(0, 0, 0, n, 0, 0, 0, 0));
-        case NO_SERVER -> repeat(service, new ClientCounts(0, 0, 0, 0, n, 0, 0, 0));
-        case REFUSED -> add(service, 0, new ClientCounts(0, 0, 0, 0, 0, n, 0, 0));
-        case UNANSWERED -> add(service, 2, new ClientCounts(0, 0, 0, 0, 0, 0, n, 0));
-        case OTHER -> repeat(service, new ClientCounts(0, 0, 0, 0, 0, 0, 0, n));
+        case REFUSED -> add(service, 0, failed);
+        case UNANSWERED -> add(service, 2, failed);
+        case DENIED, LIMIT, NO_SERVER, OTHER -> repeat(service, failed);
       }
     }
+  }
+
+  private static ClientCounts failures(FailureReason reason, long n) {
+    return switch (reason) {
+      case DENIED -> new ClientCounts(0, 0, n, 0, 0, 0, 0, 0);
+      case LIMIT -> new ClientCounts(0, 0, 0, n, 0, 0, 0, 0);
+      case NO_SERVER -> new ClientCounts(0, 0, 0, 0, n, 0, 0, 0);
+      case REFUSED -> new ClientCounts(0, 0, 0, 0, 0, n, 0, 0);
+      case UNANSWERED -> new ClientCounts(0, 0, 0, 0, 0, 0, n, 0);
+      case OTHER -> new ClientCounts(0, 0, 0, 0, 0, 0, 0, n);
+    };
   }
 
   private void repeat(String service, ClientCounts dropped) {
@@ -104,8 +150,10 @@ final class FakeClients {
       for (int i = Math.max(0, second - seconds); i < second; i++) {
         history.add(all[i] == null ? ClientCounts.NONE : all[i]);
       }
-      services.add(
-          new TrafficReport.Service(service, null, false, null, ClientCounts.NONE, history));
+      if (history.stream().anyMatch(each -> each.attempts() > 0)) {
+        boolean blind = history.stream().anyMatch(each -> each.unverified() > 0);
+        services.add(new TrafficReport.Service(service, null, blind ? BLIND_SPOT : null, history));
+      }
     });
     return new TrafficReport(second, services);
   }

@@ -138,20 +138,19 @@ public final class LossWatch {
 
   private boolean hasRecovered(Warning warning) {
     ServiceImpact impact = warning.service().impact();
-    // A later change may have brought a moved service back, and then its counts decide.
-    ServiceImpact now =
-        impact.kind() == ServiceImpact.Kind.MOVED && warning.service().number() != changes
-            ? ServiceImpact.kept(impact.service(), impact.name())
-            : impact;
-    return switch (judge(warning.service(), now).result()) {
-      case SERVED, PARTLY_SERVED, FORWARDED -> true;
-      case TOO_FEW, SUSPECT, LOST -> false;
-    };
+    ServiceImpact now = impact;
+    if (warning.service().number() != changes) {
+      // A later change may have corrected the service or brought it back, so its counts decide.
+      now =
+          impact.kind() == ServiceImpact.Kind.MOVED
+              ? ServiceImpact.kept(impact.service(), impact.name())
+              : impact.ignoringRisks();
+    }
+    return judge(warning.service(), now).result().hasClients();
   }
 
   private LossJudge.Finding judge(Watched service, ServiceImpact impact) {
-    // The first sample after the change also holds clients from before it.
-    int seconds = Math.clamp(age(service) - 1, 0, TrafficReport.MAX_HISTORY_SECONDS);
+    int seconds = Math.clamp(age(service), 0, TrafficReport.MAX_HISTORY_SECONDS);
     return LossJudge.judge(impact, service.baseline(), meter.history(impact.service(), seconds));
   }
 
@@ -169,8 +168,15 @@ public final class LossWatch {
     ServiceImpact impact = service.impact();
     return ProblemCode.CLIENTS_LOST_AFTER_CHANGE.of(
         new Subject(Subject.Kind.SERVICE, impact.service(), impact.name()),
-        "%s; the change at %s was: %s"
-            .formatted(warning.evidence(), service.change().at(), service.change().words()),
+        "%s; the change at %s was: %s%s"
+            .formatted(
+                warning.evidence(),
+                service.change().at(),
+                service.change().words(),
+                meter.isLeftToPeers(impact.service())
+                    ? "; the clients are now left to another director, and may fail again when"
+                        + " they return to this one"
+                    : ""),
         service.number() == changes
             ? "'sluice rollback' undoes the change; if the loss is intended, this warning ends"
                 + " ten minutes after the change"

@@ -2,6 +2,9 @@ package dev.sluice.daemon.reload;
 
 import dev.sluice.api.loss.ServiceImpact;
 import dev.sluice.api.loss.ServiceImpact.Kind;
+import dev.sluice.api.status.FailureReason;
+import dev.sluice.config.model.forwarding.ConnectionLimits;
+import dev.sluice.config.model.forwarding.Forwarding;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.ServicePlan;
@@ -75,9 +78,14 @@ public final class ServiceImpacts {
       VirtualServer.Key other =
           servers(old).map(arrivals::get).filter(Objects::nonNull).findFirst().orElse(null);
       return other == null
-          ? new ServiceImpact(key.toString(), old.name(), Kind.REMOVED, "", null)
+          ? new ServiceImpact(key.toString(), old.name(), Kind.REMOVED, "", null, List.of())
           : new ServiceImpact(
-              key.toString(), old.name(), Kind.MOVED, "its servers reappear in " + other, null);
+              key.toString(),
+              old.name(),
+              Kind.MOVED,
+              "its servers reappear in " + other,
+              null,
+              List.of());
     }
     String rerouted = key.mark() == 0 ? addressChange(key) : matchChange(key);
     return new ServiceImpact(
@@ -88,7 +96,37 @@ public final class ServiceImpacts {
         headers(old).equals(headers(service))
             ? null
             : "proxy_protocol has changed, and sluice cannot see whether the servers expect that;"
-                + " send a request to find out");
+                + " send a request to find out",
+        risks(old, service));
+  }
+
+  private static List<FailureReason> risks(VirtualServer old, VirtualServer service) {
+    ConnectionLimits was = old.limits();
+    ConnectionLimits is = service.limits();
+    List<FailureReason> risks = new ArrayList<>();
+    if (!was.allow().equals(is.allow()) || !was.deny().equals(is.deny())) {
+      risks.add(FailureReason.DENIED);
+    }
+    if (was.newConnections() != is.newConnections()
+        || was.newConnectionsPerClient() != is.newConnectionsPerClient()) {
+      risks.add(FailureReason.LIMIT);
+    }
+    // Servers that are only added or only removed leave the others reachable as before.
+    Set<Target> had = targets(old);
+    Set<Target> has = targets(service);
+    if (!was.synProxy().equals(is.synProxy()) || !(had.containsAll(has) || has.containsAll(had))) {
+      risks.addAll(List.of(FailureReason.REFUSED, FailureReason.UNANSWERED, FailureReason.OTHER));
+    }
+    return risks;
+  }
+
+  /** Where and how a service forwards to one of its servers. */
+  private record Target(InetAddress address, int port, Forwarding forwarding) {}
+
+  private static Set<Target> targets(VirtualServer service) {
+    return service.writtenServers().stream()
+        .map(server -> new Target(server.address(), server.port(), server.forwarding()))
+        .collect(Collectors.toSet());
   }
 
   private @Nullable String addressChange(VirtualServer.Key key) {

@@ -146,6 +146,31 @@ class LossWatchTest {
   }
 
   @Test
+  void aFewWorkersThatAreDeniedAreALoss() {
+    pass(60, new ClientCounts(500, 0, 0, 0, 0, 0, 0, 0));
+    var _ = lose(DENY, new ClientCounts(0, 0, 4, 0, 0, 0, 0, 0));
+  }
+
+  @Test
+  void aScanHidesNeitherTheLossNorTheRecovery() {
+    ClientCounts scan = new ClientCounts(0, 0, 100, 0, 0, 0, 0, 0);
+    pass(60, SERVED.plus(scan));
+    ProblemLifecycle warning = lose(DENY, DENIED.plus(scan));
+    pass(100, DENIED.plus(scan));
+    assertThat(watch.problems()).hasSize(1);
+    pass(3, SERVED.plus(scan));
+    warning.assertEnded();
+  }
+
+  @Test
+  void theWarningSaysWhenAnotherDirectorHasTakenOver() {
+    assertThat(lose(DENY, DENIED).problem().summary()).doesNotContain("another director");
+    leftToPeers = true;
+    pass(30, ClientCounts.NONE);
+    assertThat(watch.problems().getFirst().summary()).contains("now left to another director");
+  }
+
+  @Test
   void clientsThatGoToThePeerAreNotLost() {
     change(WRONG_DEVICE, true);
     leftToPeers = true;

@@ -6,6 +6,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /** The clients of one service just before a change. */
 public final class ClientBaseline {
@@ -30,6 +31,7 @@ public final class ClientBaseline {
   private final int periodSeconds;
   private final long clients;
   private final int longestPauseSeconds;
+  private final int longestLullSeconds;
 
   /** Summarizes the counts of each second before the change, oldest first. */
   public ClientBaseline(List<ClientCounts> history) {
@@ -51,7 +53,8 @@ public final class ClientBaseline {
               recent.failed(reason) / (double) periodSeconds,
               latest.failed(reason) / (double) FAILURE_SECONDS));
     }
-    longestPauseSeconds = longestPause(history);
+    longestPauseSeconds = longestRun(history, second -> second.attempts() == 0);
+    longestLullSeconds = longestRun(history, second -> passed(second) < perSecond() / 2);
   }
 
   /** The clients that were served, or forwarded where the director cannot see the outcome. */
@@ -59,12 +62,12 @@ public final class ClientBaseline {
     return counts.served() + counts.unverified();
   }
 
-  /** The time before the first attempt is no pause. */
-  private static int longestPause(List<ClientCounts> history) {
+  /** The most quiet seconds in a row. Those before the first busy second do not count. */
+  private static int longestRun(List<ClientCounts> history, Predicate<ClientCounts> quiet) {
     int longest = 0;
     int pause = 0;
-    for (ClientCounts second : history.stream().dropWhile(c -> c.attempts() == 0).toList()) {
-      pause = second.attempts() == 0 ? pause + 1 : 0;
+    for (ClientCounts second : history.stream().dropWhile(quiet).toList()) {
+      pause = quiet.test(second) ? pause + 1 : 0;
       longest = Math.max(longest, pause);
     }
     return longest;
@@ -93,6 +96,19 @@ public final class ClientBaseline {
   /** The longest time without any attempt, which is long if clients come in bursts. */
   int longestPauseSeconds() {
     return longestPauseSeconds;
+  }
+
+  /**
+   * The longest time with fewer than half of the usual clients. Unlike {@link
+   * #longestPauseSeconds}, it shows the gaps between bursts during a scan or a flood, too.
+   */
+  int longestLullSeconds() {
+    return longestLullSeconds;
+  }
+
+  /** Whether attempts failed for this reason just before the change. */
+  boolean had(FailureReason reason) {
+    return failuresPerSecond.getOrDefault(reason, 0.0) > 0;
   }
 
   /** The failures of one reason in a period, beyond those that the service had anyway. */

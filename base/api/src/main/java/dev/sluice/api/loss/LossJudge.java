@@ -21,6 +21,11 @@ import java.util.stream.Stream;
  *
  * <p>The most recent period that holds enough evidence decides, so that a busy service is judged
  * within seconds, and a quiet or bursty one by its last clients.
+ *
+ * <p>The number of failures can mislead. Clients that wait for one connection before they open the
+ * next make very few attempts once they fail, and a scan or a flood hides the failures of the usual
+ * clients. So any failure explains the loss if the changed settings can cause it ({@link
+ * ServiceImpact#risks}) and the service has not had its usual clients since the change.
  */
 public final class LossJudge {
   /** An undecided service can be decided within this time if its clients keep coming. */
@@ -61,7 +66,12 @@ public final class LossJudge {
     /** It looks like a loss, but the numbers could still be chance. */
     SUSPECT,
     /** The service has lost most of its clients because of the change. */
-    LOST
+    LOST;
+
+    /** Whether enough clients were seen to get through. */
+    public boolean hasClients() {
+      return this == SERVED || this == PARTLY_SERVED || this == FORWARDED;
+    }
   }
 
   /**
@@ -79,10 +89,11 @@ public final class LossJudge {
   /**
    * Judges one service. One that was simply removed is never lost.
    *
-   * @param since the counts of each whole second since the change, oldest first
+   * @param samples the counts of each second since the change, oldest first. The first one may also
+   *     hold clients from before the change.
    */
   public static Finding judge(
-      ServiceImpact impact, ClientBaseline before, List<ClientCounts> since) {
+      ServiceImpact impact, ClientBaseline before, List<ClientCounts> samples) {
     if (impact.kind() == ServiceImpact.Kind.REMOVED) {
       return new Finding(Result.TOO_FEW, "");
     }
@@ -94,6 +105,42 @@ public final class LossJudge {
                   .formatted(impact.label(), before.describe(), impact.detail()))
           : new Finding(Result.TOO_FEW, "");
     }
+    List<ClientCounts> since = samples.subList(Math.min(1, samples.size()), samples.size());
+    Finding latest = judgeLatest(impact, before, since);
+    if (latest.result() == Result.LOST || since.size() < MIN_SECONDS) {
+      return latest;
+    }
+    Finding whole = judgeRisks(impact, before, samples.getFirst(), since);
+    return whole.result() == Result.TOO_FEW ? latest : whole;
+  }
+
+  /**
+   * Judges the whole time since the change by the failures that the changed settings can cause.
+   *
+   * @param first the second of the change, which may hold the only failures of clients that wait
+   * @return {@link Result#TOO_FEW} if this rule does not suggest a loss
+   */
+  private static Finding judgeRisks(
+      ServiceImpact impact, ClientBaseline before, ClientCounts first, List<ClientCounts> since) {
+    double usual = Math.max(MIN_CLIENTS, before.perSecond() / 2);
+    boolean proven = since.stream().anyMatch(second -> ClientBaseline.passed(second) >= usual);
+    ClientCounts sum = since.stream().reduce(ClientCounts.NONE, ClientCounts::plus);
+    ClientCounts all = sum.plus(first);
+    var period = new Period(impact, before, sum, since.size());
+    FailureReason reason =
+        impact.risks().stream().max(Comparator.comparingLong(all::failed)).orElse(null);
+    if (proven || !period.isHalved() || reason == null || all.failed(reason) == 0) {
+      return new Finding(Result.TOO_FEW, "");
+    }
+    int pause = before.had(reason) ? before.longestLullSeconds() : before.longestPauseSeconds();
+    return new Finding(
+        period.weigh(2 * pause, DEVIATIONS_IF_UNSEEN),
+        period.describeLoss() + "attempts are " + reason.description());
+  }
+
+  /** Judges the most recent period that holds enough evidence. */
+  private static Finding judgeLatest(
+      ServiceImpact impact, ClientBaseline before, List<ClientCounts> since) {
     Finding undecided = new Finding(Result.TOO_FEW, "");
     ClientCounts sum = ClientCounts.NONE;
     for (int seconds = 1; seconds <= since.size(); seconds++) {
@@ -122,18 +169,13 @@ public final class LossJudge {
     Result result() {
       long passed = ClientBaseline.passed(counts);
       double expected = before.perSecond() * seconds;
-      boolean halved = before.hadClients() && passed < expected / 2;
-      if (halved && (mostFail() || impact.kind() == ServiceImpact.Kind.REROUTED)) {
+      if (isHalved()
+          && (mostFail() || lacksServers() || impact.kind() == ServiceImpact.Kind.REROUTED)) {
         // Unless the missing clients are seen to fail, they may only be pausing between bursts.
         boolean seenToFail = mostFail() && newFailures() <= FLOOD_FACTOR * expected;
-        int pause = seenToFail ? 0 : 2 * before.longestPauseSeconds();
-        int deviations = seenToFail ? DEVIATIONS : DEVIATIONS_IF_UNSEEN;
-        if (seconds > pause && before.shortfall(passed, seconds) >= deviations) {
-          return Result.LOST;
-        }
-        return isDecidable(before) && pause < MAX_DECISION_SECONDS
-            ? Result.SUSPECT
-            : Result.TOO_FEW;
+        return seenToFail
+            ? weigh(0, DEVIATIONS)
+            : weigh(2 * before.longestPauseSeconds(), DEVIATIONS_IF_UNSEEN);
       }
       if (passed < MIN_CLIENTS) {
         return Result.TOO_FEW;
@@ -142,6 +184,25 @@ public final class LossJudge {
         return Result.FORWARDED;
       }
       return newFailures() >= 1 ? Result.PARTLY_SERVED : Result.SERVED;
+    }
+
+    boolean isHalved() {
+      return before.hadClients()
+          && ClientBaseline.passed(counts) < before.perSecond() * seconds / 2;
+    }
+
+    /** Whether the shortfall is too long for a pause between bursts, and too large for chance. */
+    Result weigh(int pause, int deviations) {
+      if (seconds > pause
+          && before.shortfall(ClientBaseline.passed(counts), seconds) >= deviations) {
+        return Result.LOST;
+      }
+      return isDecidable(before) && pause < MAX_DECISION_SECONDS ? Result.SUSPECT : Result.TOO_FEW;
+    }
+
+    /** Without a server every client fails, however few attempts show it. */
+    private boolean lacksServers() {
+      return newFailures(FailureReason.NO_SERVER) >= 1;
     }
 
     private boolean mostFail() {
@@ -159,13 +220,18 @@ public final class LossJudge {
       return before.newFailures(reason, counts, seconds);
     }
 
-    String evidence() {
+    String describeLoss() {
       long passed = ClientBaseline.passed(counts);
-      String loss =
-          "%s served %s before the change, and serves %s now: "
-              .formatted(impact.label(), before.describe(), passed == 0 ? "none" : rate(passed));
+      return "%s served %s before the change, and serves %s now: "
+          .formatted(impact.label(), before.describe(), passed == 0 ? "none" : rate(passed));
+    }
+
+    String evidence() {
+      String loss = describeLoss();
       if (!mostFail()) {
-        return loss + "clients no longer arrive, and " + impact.detail();
+        return lacksServers()
+            ? loss + "attempts are " + FailureReason.NO_SERVER.description()
+            : loss + "clients no longer arrive, and " + impact.detail();
       }
       FailureReason main =
           Stream.of(FailureReason.values())

@@ -5,9 +5,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection attempts that one director has seen. A service that is not listed has had none.
+ * The connection attempts that one director has seen. A service that is not listed has had none in
+ * the requested seconds, or has been removed.
  *
- * @param seconds how many one-second samples the daemon has taken; the clock of the totals
+ * @param seconds how many one-second samples the daemon has taken; the clock of the histories
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record TrafficReport(long seconds, List<Service> services) {
@@ -23,18 +24,14 @@ public record TrafficReport(long seconds, List<Service> services) {
    *
    * @param service as {@code 192.0.2.10:80/tcp}
    * @param name the configured name, or null
-   * @param removed the service is no longer forwarded; it stays listed for ten minutes
    * @param blindSpot a sentence about what the director cannot see, or null if it sees all outcomes
-   * @param total since the daemon started; a reload does not reset it
    * @param history the counts of each of the last seconds, oldest first
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Service(
       String service,
       @Nullable String name,
-      boolean removed,
       @Nullable String blindSpot,
-      ClientCounts total,
       List<ClientCounts> history) {
     public Service {
       history = List.copyOf(history);

@@ -20,7 +20,6 @@ final class ServiceTraffic {
    */
   private int @Nullable [] history;
 
-  private ClientCounts total = ClientCounts.NONE;
   private Visibility visibility = Visibility.HANDSHAKES;
 
   /** Connections that were opened and have no outcome yet. */
@@ -41,7 +40,6 @@ final class ServiceTraffic {
         attempts == null ? ClientCounts.NONE : forwarded(attempts).plus(dropped(attempts.drops()));
     boolean any = counts.attempts() > 0;
     if (any) {
-      total = total.plus(counts);
       lastAttemptSecond = second;
       history = history == null ? new int[HISTORY * OUTCOMES] : history;
     }
@@ -107,10 +105,6 @@ final class ServiceTraffic {
 
   private static long sum(Map<String, Long> drops, DropVerdict... verdicts) {
     return Stream.of(verdicts).mapToLong(verdict -> drops.getOrDefault(verdict.label(), 0L)).sum();
-  }
-
-  ClientCounts total() {
-    return total;
   }
 
   Visibility visibility() {

@@ -13,10 +13,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
@@ -28,21 +26,14 @@ import org.jspecify.annotations.Nullable;
  * no time. Use it on the core thread.
  */
 public final class TrafficMeter {
-  /** How long the totals of a removed service are kept. */
-  private static final long REMOVED_SECONDS = 600;
-
   /** A failure is current for this long if too few clients come afterwards to show a recovery. */
   private static final int FAILING_SECONDS = 30;
 
   /** A recovery takes this many seconds without a failure, and as many served clients. */
   private static final int RECOVERY = 5;
 
-  private final Map<VirtualServer.Key, ServiceTraffic> all = new LinkedHashMap<>();
-
-  /** The services that need a sample each second. */
-  private final Set<VirtualServer.Key> active = new LinkedHashSet<>();
-
-  private final Map<VirtualServer.Key, Long> removedAt = new HashMap<>();
+  /** The services with attempts in the last minute, which need a sample each second. */
+  private final Map<VirtualServer.Key, ServiceTraffic> active = new LinkedHashMap<>();
 
   /** For a plane that has only counters: their values at the last sample. */
   private final Map<VirtualServer.Key, Plane.ServiceCounters> counters = new HashMap<>();
@@ -68,25 +59,23 @@ public final class TrafficMeter {
     attempts.forEach((key, counted) -> {
       if (services.containsKey(key)
           && (counted.opened() + counted.completed() > 0 || !counted.drops().isEmpty())) {
-        all.computeIfAbsent(key, _ -> new ServiceTraffic());
-        active.add(key);
+        active.computeIfAbsent(key, _ -> new ServiceTraffic());
       }
     });
     boolean late = plane != null && plane.areAttemptsLate();
-    active.removeIf(key -> {
-      ServiceTraffic traffic = Objects.requireNonNull(all.get(key));
-      ServiceTable.Service service = services.get(key);
-      Visibility visibility =
-          service == null || plane == null
-              ? traffic.visibility()
-              : visibility(service, plane.isProxying(key));
-      return !traffic.record(
-          seconds, late ? null : attempts.getOrDefault(key, Attempts.NONE), visibility);
-    });
-    removedAt
+    active
         .entrySet()
-        .removeIf(removed ->
-            seconds - removed.getValue() > REMOVED_SECONDS && all.remove(removed.getKey()) != null);
+        .removeIf(entry -> {
+          VirtualServer.Key key = entry.getKey();
+          ServiceTraffic traffic = entry.getValue();
+          ServiceTable.Service service = services.get(key);
+          Visibility visibility =
+              service == null || plane == null
+                  ? traffic.visibility()
+                  : visibility(service, plane.isProxying(key));
+          return !traffic.record(
+              seconds, late ? null : attempts.getOrDefault(key, Attempts.NONE), visibility);
+        });
   }
 
   @SuppressWarnings("ReferenceEquality") // comparing ten thousand services would take longer
@@ -98,10 +87,6 @@ public final class TrafficMeter {
     services = HashMap.newHashMap(current.services().size());
     current.services().forEach(service -> services.put(service.key(), service));
     counters.keySet().retainAll(services.keySet());
-    removedAt.keySet().removeIf(services::containsKey);
-    all.keySet().stream()
-        .filter(key -> !services.containsKey(key))
-        .forEach(key -> removedAt.putIfAbsent(key, seconds));
   }
 
   private Visibility visibility(ServiceTable.Service service, boolean proxying) {
@@ -156,25 +141,19 @@ public final class TrafficMeter {
     return replies;
   }
 
-  /** The number of samples so far, which is the clock of all totals. */
+  /** The number of samples so far, which is the clock of all histories. */
   public long seconds() {
     return seconds;
   }
 
   /** The services that had attempts in the last minute, including removed ones. */
   public Set<VirtualServer.Key> services() {
-    return Collections.unmodifiableSet(active);
-  }
-
-  /** A service's attempts since the daemon started. */
-  public ClientCounts total(VirtualServer.Key service) {
-    ServiceTraffic traffic = all.get(service);
-    return traffic == null ? ClientCounts.NONE : traffic.total();
+    return Collections.unmodifiableSet(active.keySet());
   }
 
   /** The sum of a service's {@link #history}. */
   public ClientCounts recent(VirtualServer.Key service, int length) {
-    ServiceTraffic traffic = all.get(service);
+    ServiceTraffic traffic = active.get(service);
     return traffic == null ? ClientCounts.NONE : traffic.sum(firstSecond(length), seconds);
   }
 
@@ -187,7 +166,7 @@ public final class TrafficMeter {
    * length} if that exceeds a minute or the age of the daemon.
    */
   public List<ClientCounts> history(VirtualServer.Key service, int length) {
-    ServiceTraffic traffic = all.get(service);
+    ServiceTraffic traffic = active.get(service);
     return LongStream.rangeClosed(firstSecond(length), seconds)
         .mapToObj(second -> traffic == null ? ClientCounts.NONE : traffic.sum(second, second))
         .toList();
@@ -197,9 +176,9 @@ public final class TrafficMeter {
    * A sentence about what this director cannot see of a service, or null if it sees all outcomes.
    */
   public @Nullable String blindSpot(VirtualServer.Key key) {
-    ServiceTraffic traffic = all.get(key);
+    ServiceTraffic traffic = active.get(key);
     ServiceTable.Service service = services.get(key);
-    if (service != null && !active.contains(key)) {
+    if (service != null && traffic == null) {
       return visibility(service, false).blindSpot();
     }
     return traffic == null ? null : traffic.visibility().blindSpot();
@@ -252,7 +231,7 @@ public final class TrafficMeter {
 
   /** Whether the outcomes of a service with recent attempts follow from its servers' replies. */
   boolean isJudgedByReplies(VirtualServer.Key service) {
-    ServiceTraffic traffic = all.get(service);
+    ServiceTraffic traffic = active.get(service);
     return traffic != null && traffic.visibility().isJudgedByReplies();
   }
 
@@ -261,18 +240,17 @@ public final class TrafficMeter {
     return services.get(service);
   }
 
-  /** All services that have had attempts, each with {@code length} seconds of history. */
+  /** The forwarded services that had attempts in the last {@code length} seconds. */
   public TrafficReport report(int length, NameLookup names) {
     return new TrafficReport(
         seconds,
-        all.keySet().stream()
+        active.keySet().stream()
+            .filter(key -> services.containsKey(key) && recent(key, length).attempts() > 0)
             .map(key ->
                 new TrafficReport.Service(
                     key.toString(),
                     names.of(key, null).service(),
-                    removedAt.containsKey(key),
                     blindSpot(key),
-                    total(key),
                     history(key, length)))
             .toList());
   }

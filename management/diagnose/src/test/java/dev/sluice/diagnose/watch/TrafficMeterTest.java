@@ -73,6 +73,10 @@ class TrafficMeterTest {
     IntStream.range(0, seconds).forEach(_ -> meter.sample(plane, table));
   }
 
+  private ClientCounts lastMinute(VirtualServer.Key service) {
+    return meter.recent(service, TrafficReport.MAX_HISTORY_SECONDS);
+  }
+
   private static Attempts tcp(long opened, long completed, long refused, long pending) {
     return new Attempts(opened, completed, refused, pending, 0, Map.of());
   }
@@ -86,15 +90,15 @@ class TrafficMeterTest {
     pass(1, WEB, tcp(1000, 920, 0, 80));
     pass(10, WEB, tcp(1000, 1000, 0, 80));
     pass(1, WEB, tcp(0, 80, 0, 0));
-    assertThat(meter.total(WEB)).isEqualTo(new ClientCounts(11_000, 0, 0, 0, 0, 0, 0, 0));
+    assertThat(lastMinute(WEB)).isEqualTo(new ClientCounts(11_000, 0, 0, 0, 0, 0, 0, 0));
   }
 
   @Test
   void repeatedSynsDelayAFailureByOneSecondAtMost() {
     pass(2, WEB, tcp(10, 0, 0, 50));
-    assertThat(meter.total(WEB).unanswered()).isEqualTo(10);
+    assertThat(lastMinute(WEB).unanswered()).isEqualTo(10);
     pass(1, WEB, tcp(0, 0, 0, 50));
-    assertThat(meter.total(WEB).unanswered()).isEqualTo(20);
+    assertThat(lastMinute(WEB).unanswered()).isEqualTo(20);
   }
 
   @Test
@@ -104,14 +108,14 @@ class TrafficMeterTest {
     pass(3, WEB, Attempts.NONE);
     late = false;
     pass(1, WEB, tcp(0, 80, 0, 0));
-    assertThat(meter.total(WEB)).isEqualTo(new ClientCounts(100, 0, 0, 0, 0, 0, 0, 0));
+    assertThat(lastMinute(WEB)).isEqualTo(new ClientCounts(100, 0, 0, 0, 0, 0, 0, 0));
   }
 
   @Test
   void repliesDoNotHideRefusedFlows() {
     table = table(DNS, ForwardingMethod.NAT);
     pass(1, DNS, new Attempts(10, 0, 5, 0, 500, Map.of()));
-    assertThat(meter.total(DNS)).isEqualTo(new ClientCounts(5, 0, 0, 0, 0, 5, 0, 0));
+    assertThat(lastMinute(DNS)).isEqualTo(new ClientCounts(5, 0, 0, 0, 0, 5, 0, 0));
   }
 
   @Test
@@ -149,8 +153,8 @@ class TrafficMeterTest {
             "too_big",
             7L);
     pass(1, WEB, new Attempts(0, 0, 0, 0, 0, drops));
-    assertThat(meter.total(WEB)).isEqualTo(new ClientCounts(0, 0, 3, 30, 100, 0, 0, 1000));
-    assertThat(meter.total(WEB).mainReason()).isEqualTo(FailureReason.OTHER);
+    assertThat(lastMinute(WEB)).isEqualTo(new ClientCounts(0, 0, 3, 30, 100, 0, 0, 1000));
+    assertThat(lastMinute(WEB).mainReason()).isEqualTo(FailureReason.OTHER);
   }
 
   @Test
@@ -159,7 +163,7 @@ class TrafficMeterTest {
     pass(3, DNS, udp(10, 500));
     pass(3, DNS, udp(10, 0));
     pass(1, DNS, udp(0, 0));
-    assertThat(meter.total(DNS)).isEqualTo(new ClientCounts(30, 0, 0, 0, 0, 0, 30, 0));
+    assertThat(lastMinute(DNS)).isEqualTo(new ClientCounts(30, 0, 0, 0, 0, 0, 30, 0));
     assertThat(meter.blindSpot(DNS)).isNull();
   }
 
@@ -167,7 +171,7 @@ class TrafficMeterTest {
   void udpByDirectRoutingIsUnverifiedAndSaysHowToCheck() {
     table = table(DNS, ForwardingMethod.DR);
     pass(3, DNS, udp(10, 0));
-    assertThat(meter.total(DNS)).isEqualTo(new ClientCounts(0, 30, 0, 0, 0, 0, 0, 0));
+    assertThat(lastMinute(DNS)).isEqualTo(new ClientCounts(0, 30, 0, 0, 0, 0, 0, 0));
     assertThat(meter.blindSpot(DNS)).contains("cannot see", "tcpdump");
   }
 
@@ -176,7 +180,7 @@ class TrafficMeterTest {
     proxying = true;
     pass(1, WEB, tcp(10, 4, 0, 0));
     pass(1, WEB, tcp(0, 1, 0, 0));
-    assertThat(meter.total(WEB)).isEqualTo(new ClientCounts(5, 0, 0, 0, 0, 0, 5, 0));
+    assertThat(lastMinute(WEB)).isEqualTo(new ClientCounts(5, 0, 0, 0, 0, 0, 5, 0));
   }
 
   @Test
@@ -184,7 +188,7 @@ class TrafficMeterTest {
     var syslog = new VirtualServer.Key(VIP, 514, Protocol.UDP);
     table = table(syslog, ForwardingMethod.NAT);
     pass(3, syslog, udp(10, 0));
-    assertThat(meter.total(syslog)).isEqualTo(new ClientCounts(0, 30, 0, 0, 0, 0, 0, 0));
+    assertThat(lastMinute(syslog)).isEqualTo(new ClientCounts(0, 30, 0, 0, 0, 0, 0, 0));
   }
 
   @Test
@@ -213,7 +217,7 @@ class TrafficMeterTest {
       counters = new Plane.Counters(totals[0], 0, totals[1], 0, 0);
       meter.sample(plane, table);
     }
-    assertThat(meter.total(WEB)).isEqualTo(new ClientCounts(0, 10, 0, 0, 0, 0, 10, 0));
+    assertThat(lastMinute(WEB)).isEqualTo(new ClientCounts(0, 10, 0, 0, 0, 0, 10, 0));
     assertThat(meter.blindSpot(WEB)).contains("IPVS");
   }
 
@@ -225,23 +229,25 @@ class TrafficMeterTest {
     pass(58, WEB, Attempts.NONE);
     assertThat(meter.services()).isEmpty();
     assertThat(meter.history(WEB, 60)).hasSize(60).containsOnly(ClientCounts.NONE);
-    assertThat(meter.total(WEB).served()).isEqualTo(3);
   }
 
   @Test
-  void aRemovedServiceStaysReadableForTenMinutesAndContinuesIfItReturns() {
+  void theReportListsOnlyServicesWithAttemptsInTheRequestedSeconds() {
+    pass(1, WEB, tcp(3, 3, 0, 0));
+    pass(5, WEB, Attempts.NONE);
+    assertThat(meter.report(6, noNames()).services()).hasSize(1);
+    assertThat(meter.report(5, noNames()).services()).isEmpty();
+  }
+
+  @Test
+  void aRemovedServiceIsNotReportedAndContinuesIfItReturns() {
     ServiceTable before = table;
     pass(1, WEB, tcp(3, 3, 0, 0));
     table = ServiceTable.empty();
-    pass(590, WEB, Attempts.NONE);
-    assertThat(meter.report(0, noNames()).services())
-        .singleElement()
-        .matches(TrafficReport.Service::removed);
+    pass(10, WEB, Attempts.NONE);
+    assertThat(meter.report(60, noNames()).services()).isEmpty();
     table = before;
     pass(20, WEB, tcp(1, 1, 0, 0));
-    assertThat(meter.total(WEB).served()).isEqualTo(23);
-    table = ServiceTable.empty();
-    pass(610, WEB, Attempts.NONE);
-    assertThat(meter.report(0, noNames()).services()).isEmpty();
+    assertThat(lastMinute(WEB).served()).isEqualTo(23);
   }
 }
