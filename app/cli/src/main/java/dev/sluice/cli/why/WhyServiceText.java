@@ -6,6 +6,7 @@ import dev.sluice.api.status.FailureReason;
 import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.ServerTrouble;
 import dev.sluice.api.status.ServiceCondition;
+import dev.sluice.api.status.StatusReport.Peer;
 import dev.sluice.api.status.StatusReport.Service;
 import dev.sluice.api.why.WhyService;
 import dev.sluice.cli.status.ServiceText;
@@ -13,6 +14,7 @@ import dev.sluice.cli.text.ClientRatesText;
 import dev.sluice.cli.text.TroubleText;
 import dev.sluice.diagnose.symptom.DropVerdict;
 import dev.sluice.linux.Addresses;
+import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -20,11 +22,16 @@ import org.jspecify.annotations.Nullable;
 final class WhyServiceText {
   private WhyServiceText() {}
 
-  /** A paragraph for each service. */
-  static String of(WhyService why) {
+  /**
+   * A paragraph for each service.
+   *
+   * @param peers the other directors, for the services that are left to them
+   */
+  static String of(WhyService why, List<Peer> peers) {
     var text = new StringBuilder();
     for (WhyService.Place p : why.services()) {
       Service s = p.service();
+      String fromPeers = s.isLeftToPeers() ? PeerReportsText.about(s, peers) : "";
       String notForwarded = why.notForwarded() != null ? why.notForwarded() : s.notForwarded();
       text.append(text.isEmpty() ? "" : "\n")
           .append(s.label())
@@ -34,7 +41,7 @@ final class WhyServiceText {
           .append(
               notForwarded != null
                   ? ", but " + notForwarded + "\n"
-                  : p.signs().isEmpty() ? withoutSign(s, why) : fallback(s) + "\n")
+                  : p.signs().isEmpty() ? withoutSign(s, why, !fromPeers.isEmpty()) : fallback(s) + "\n")
           .append(TroubleText.paragraphs(p.signs(), "  ! "))
           .append(clients(s, p.signs().isEmpty()))
           .append(ClientRatesText.lacking(why.ratesLack()))
@@ -50,7 +57,8 @@ final class WhyServiceText {
                   ? "  its SYN proxy is on: servers only see clients that have completed the"
                       + " handshake\n"
                   : "")
-          .append(whereClientsGo(s));
+          .append(whereClientsGo(s))
+.append(fromPeers);
     }
     return text.toString();
   }
@@ -61,7 +69,7 @@ final class WhyServiceText {
     if (rates == null) {
       return "";
     }
-    ClientCounts counts = latest(rates);
+    ClientCounts counts = rates.recent();
     FailureReason reason = needsAdvice && mostFail(counts) ? counts.mainReason() : null;
     return "  clients now: "
         + ClientRatesText.rates(rates.recent())
@@ -252,7 +260,7 @@ final class WhyServiceText {
   }
 
   /** Checks speak for a service that is down; its clients are not looked at. */
-  private static String withoutSign(Service s, WhyService why) {
+  private static String withoutSign(Service s, WhyService why, boolean peersKnowMore) {
     // What follows may contradict "no sign of trouble", as a Service without pods does.
     boolean moreFollows =
         why.kubernetes() != null
@@ -263,7 +271,7 @@ final class WhyServiceText {
       case DOWN, BELOW_QUORUM, DEGRADED -> whichServers(s);
       case NEVER_REACHED -> ": it receives no packets\n";
       default -> {
-        String outcome = outcome(s, why);
+        String outcome = outcome(s, why, peersKnowMore);
         yield outcome != null
             ? outcome + "\n"
             : moreFollows ? "\n" : ": no sign of trouble for its clients\n";
@@ -272,17 +280,22 @@ final class WhyServiceText {
   }
 
   /** The rest of the headline; null if the rates give no reason for doubt. */
-  private static @Nullable String outcome(Service s, WhyService why) {
+  private static @Nullable String outcome(Service s, WhyService why, boolean peersKnowMore) {
     ClientRates rates = s.clients();
     ClientCounts counts = rates == null ? ClientCounts.NONE : latest(rates);
-    if (mostFail(counts)) {
-      return ", but most connection attempts fail";
-    }
+    boolean hasNoClients = rates == null || rates.recent().attempts() == 0;
     if (10 * counts.failed() > counts.attempts()) {
-      return ", but some connection attempts fail";
+      String share = mostFail(counts) ? "most" : "some";
+      return hasNoClients
+          ? ": no connection attempt in the last %d s; %s of those in the last minute failed"
+              .formatted(ClientRates.SECONDS, share)
+          : ", but " + share + " connection attempts fail";
     }
-    if (rates != null && mostFail(rates.lastMinute())) {
-      return ", but most connection attempts of the last minute failed";
+    if (peersKnowMore) {
+      return " here, but see what another director reports below";
+    }
+    if (rates != null && counts.served() > 0 && mostFail(rates.lastMinute())) {
+      return ": clients are served now, but most connection attempts of the last minute failed";
     }
     if (rates == null && s.protocol().equals("udp")) {
       return s.mode().endsWith("NAT")
@@ -292,8 +305,10 @@ final class WhyServiceText {
     if (counts.unverified() > 0) {
       return ": sluice cannot see whether its clients are served";
     }
+    if (s.isLeftToPeers() && rates != null && rates.lastMinute().failed() > 0) {
+      return ": some connection attempts of the last minute failed; run this command on the master";
+    }
     // Without connection sync no peer is known, so none is named as missing.
-    boolean hasNoClients = rates == null || rates.recent().attempts() == 0;
     return s.isLeftToPeers() && (hasNoClients || why.ratesLack() != null)
         ? ": this director cannot tell whether its clients are served"
         : null;

@@ -76,32 +76,40 @@ public final class WhyVerb implements Verb {
         context,
         (daemon, out) -> {
           String answer = answer(daemon, kind, name);
-          out.print(output == Output.JSON ? answer + "\n" : text(WhyAnswer.from(answer)));
+          out.print(output == Output.JSON ? answer + "\n" : text(daemon, WhyAnswer.from(answer)));
         });
   }
 
   /** What it prints. */
   public static String text(Connection daemon, String kind, String name)
       throws NoDaemonException, RefusedException {
-    return text(WhyAnswer.from(answer(daemon, kind, name)));
+    return text(daemon, WhyAnswer.from(answer(daemon, kind, name)));
   }
 
-  private static String text(WhyAnswer answer) {
+  private static String text(Connection daemon, WhyAnswer answer) throws NoDaemonException, RefusedException {
+    String present = present(answer, peers(daemon, answer));
     List<Event> earlier = answer.earlier();
     if (earlier == null || earlier.isEmpty()) {
-      return present(answer);
+      return present;
     }
     var table = new TextTable("  ");
     earlier.forEach(event -> table.row(event.at(), event.text()));
-    return present(answer) + "\nBefore this daemon started, newest first\n" + table.text();
+    return present + "\nBefore this daemon started, newest first\n" + table.text();
   }
 
-  private static String present(WhyAnswer answer) {
+  /** The other directors, if the answer is about a service that is left to them. */
+  private static List<StatusReport.Peer> peers(Connection daemon, WhyAnswer answer) throws NoDaemonException, RefusedException {
+    return answer instanceof WhyService why && why.services().stream().anyMatch(place -> place.service().isLeftToPeers())
+        ? daemon.ask(Request.Status.withoutServices(), StatusReport.class).peers()
+        : List.of();
+  }
+
+  private static String present(WhyAnswer answer, List<StatusReport.Peer> peers) {
     return switch (answer) {
       case Why why -> new WhyText(why, Instant.now()).text();
       case WhyAnnounced why -> AnnounceText.why(why, Instant.now());
       case WhyReal real -> new WhyRealText(real, Instant.now()).text() + cluster(real.kubernetes());
-      case WhyService services -> WhyServiceText.of(services) + cluster(services.kubernetes());
+      case WhyService services -> WhyServiceText.of(services, peers) + cluster(services.kubernetes());
     };
   }
 

@@ -69,7 +69,7 @@ class FailOpenTextTest {
 
   private static String why(boolean open, Symptom... signs) {
     return WhyServiceText.of(
-        new WhyService(List.of(new WhyService.Place(service(open), List.of(signs))), null));
+        new WhyService(List.of(new WhyService.Place(service(open), List.of(signs))), null), List.of());
   }
 
   @Test

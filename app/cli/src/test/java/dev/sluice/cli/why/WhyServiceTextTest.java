@@ -9,6 +9,7 @@ import dev.sluice.api.status.ClientRates;
 import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.Serving;
+import dev.sluice.api.status.StatusReport.Peer;
 import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.api.status.StatusReport.Service;
 import dev.sluice.api.testing.Samples;
@@ -49,7 +50,7 @@ class WhyServiceTextTest {
             persistence,
             prefix);
     return WhyServiceText.of(
-        new WhyService(List.of(new WhyService.Place(service, List.of())), null));
+        new WhyService(List.of(new WhyService.Place(service, List.of())), null), List.of());
   }
 
   @Test
@@ -87,7 +88,7 @@ class WhyServiceTextTest {
   @Test
   void mostAttemptsThatFailAreNamedWithTheirReason() {
     var counts = new ClientCounts(50, 0, 2, 100, 0, 0, 0, 0);
-    assertThat(WhyServiceText.of(withRates(Serving.MASTER, counts, counts, "")))
+    assertThat(WhyServiceText.of(withRates(Serving.MASTER, counts, counts, ""), List.of()))
         .startsWith("192.0.2.1:80/tcp is up, but most connection attempts fail\n")
         .contains(
             "clients now: 10/s served, 20/s failed (20/s dropped by a connection limit; 0.4/s denied by")
@@ -97,14 +98,15 @@ class WhyServiceTextTest {
   @Test
   void rareClientsAreJudgedByTheLastMinute() {
     var minute = new ClientCounts(0, 0, 0, 0, 0, 3, 0, 0);
-    assertThat(WhyServiceText.of(withRates(Serving.MASTER, ClientCounts.NONE, minute, "")))
-        .contains("most connection attempts fail", "0 served, 3 failed (refused by the server)");
+    assertThat(WhyServiceText.of(withRates(Serving.MASTER, ClientCounts.NONE, minute, ""), List.of()))
+        .contains("no connection attempt in the last 5 s; most of those in the last minute failed", "0 served, 3 failed (refused by the server)")
+        .doesNotContain("attempts fail", "check that each server");
   }
 
   @Test
   void anOutcomeThatCannotBeSeenIsNotCalledHealthy() {
     var counts = new ClientCounts(0, 50, 0, 0, 0, 0, 0, 0);
-    assertThat(WhyServiceText.of(withRates(Serving.MASTER, counts, counts, "It is hidden")))
+    assertThat(WhyServiceText.of(withRates(Serving.MASTER, counts, counts, "It is hidden"), List.of()))
         .contains("cannot see", "10/s forwarded (outcome not visible)", "It is hidden.")
         .doesNotContain("no sign");
   }
@@ -112,7 +114,7 @@ class WhyServiceTextTest {
   @Test
   void aBackupThatLacksTheRatesOfAPeerSaysSo() {
     var why = withRates(Serving.STANDBY, ClientCounts.NONE, ClientCounts.NONE, "");
-    assertThat(WhyServiceText.of(why.lacking(List.of("lb1 runs an older version of sluice"))))
+    assertThat(WhyServiceText.of(why.lacking(List.of("lb1 runs an older version of sluice")), List.of()))
         .contains("client rates are incomplete: lb1 runs an older version")
         .doesNotContain("no sign");
   }
@@ -170,7 +172,7 @@ class WhyServiceTextTest {
         new WhyService(
             List.of(new WhyService.Place(service, List.of())),
             "nothing is forwarded: no memory; remedy: buy some");
-    assertThat(WhyServiceText.of(why))
+    assertThat(WhyServiceText.of(why, List.of()))
         .isEqualTo(
             """
             192.0.2.1:80/tcp is up, but nothing is forwarded: no memory; remedy: buy some
@@ -186,7 +188,7 @@ class WhyServiceTextTest {
             {"vip":"192.0.2.1","port":80,"protocol":"tcp","state":"up","serving":"master",
              "reals":[],"not_forwarded":"the forwarding plane is not attached to eth1: busy"}
             """);
-    assertThat(WhyServiceText.of(WhyService.of(List.of(service), List.of(), null)))
+    assertThat(WhyServiceText.of(WhyService.of(List.of(service), List.of(), null), List.of()))
         .isEqualTo(
             "192.0.2.1:80/tcp is up, but the forwarding plane is not attached to eth1: busy\n");
   }
@@ -206,24 +208,24 @@ class WhyServiceTextTest {
   /** All servers are up and at their limit, and every new client is refused. */
   @Test
   void dropsForLackOfAServerAreNamed() {
-    assertThat(WhyServiceText.of(upWithDrops("\"no_server\":6")))
+    assertThat(WhyServiceText.of(upWithDrops("\"no_server\":6"), List.of()))
         .contains("(no_server): 6", "uthreshold")
         .doesNotContain("no sign");
-    assertThat(WhyServiceText.of(upWithDrops(""))).contains("no sign").doesNotContain("no_server");
+    assertThat(WhyServiceText.of(upWithDrops(""), List.of())).contains("no sign").doesNotContain("no_server");
   }
 
   @Test
   void onlyDropsThatAreFaultsAreNamed() {
-    assertThat(WhyServiceText.of(upWithDrops("\"collision\":7")))
+    assertThat(WhyServiceText.of(upWithDrops("\"collision\":7"), List.of()))
         .contains("(collision): 7")
         .doesNotContain("no sign");
-    assertThat(WhyServiceText.of(upWithDrops("\"awaited\":7,\"too_big\":7"))).contains("no sign");
+    assertThat(WhyServiceText.of(upWithDrops("\"awaited\":7,\"too_big\":7"), List.of())).contains("no sign");
   }
 
   /** Its nodes pass their checks. */
   @Test
   void aKubernetesServiceWithoutPodsIsNotCalledFreeOfTrouble() {
-    assertThat(WhyServiceText.of(upWithDrops("").with(List.of("default/web has no pods"))))
+    assertThat(WhyServiceText.of(upWithDrops("").with(List.of("default/web has no pods")), List.of()))
         .isEqualTo("192.0.2.1:80/tcp is up\n");
   }
 
@@ -252,8 +254,41 @@ class WhyServiceTextTest {
             0,
             0,
             Map.of("no_port", 16L));
-    assertThat(WhyServiceText.of(WhyService.of(List.of(service), List.of(), null)))
+    assertThat(WhyServiceText.of(WhyService.of(List.of(service), List.of(), null), List.of()))
         .contains("local port (no_port): 16", "ip_local_port_range");
     assertThat(why("up", "master")).doesNotContain("no_port");
+  }
+
+  @Test
+  void aBackupPointsToTheMasterWhenAttemptsHaveFailed() {
+    var recent = new ClientCounts(50, 0, 0, 0, 0, 0, 0, 0);
+    var minute = new ClientCounts(470, 0, 0, 0, 0, 0, 6, 0);
+    assertThat(WhyServiceText.of(withRates(Serving.STANDBY, recent, minute, ""), List.of()))
+        .contains("run this command on the master")
+        .doesNotContain("no sign");
+  }
+
+  private static String onBackup(String subject, int count, String services) {
+    var served = new ClientCounts(50, 0, 0, 0, 0, 0, 0, 0);
+    String peer =
+        """
+        {"address":"192.0.2.11","state":{"name":"lb1","services":"%s","problem_groups":[
+          {"count":%d,"problem":{"code":"clients_unanswered","severity":"warning",
+            "subject":{"kind":"service","id":"%s"},"summary":"a server is dead"}}]}}
+        """
+            .formatted(services, count, subject);
+    return WhyServiceText.of(withRates(Serving.STANDBY, served, served, ""), List.of(Api.from(Peer.class, peer)));
+  }
+
+  @Test
+  void aBackupShowsWhatTheMasterReportsAboutTheService() {
+    assertThat(onBackup("192.0.2.1:80/tcp", 1, "same"))
+        .contains("lb1 reports: a server is dead", "'sluice status' on lb1")
+        .doesNotContain("no sign");
+    assertThat(onBackup("192.0.2.1:81/tcp", 2, "same")).contains("1 more like it");
+    assertThat(onBackup("192.0.2.1:81/tcp", 1, "same")).contains("no sign").doesNotContain("lb1");
+    assertThat(onBackup("192.0.2.1:81/tcp", 1, "different"))
+        .contains("the services of lb1 differ", "sluice diff --peer")
+        .doesNotContain("no sign");
   }
 }
