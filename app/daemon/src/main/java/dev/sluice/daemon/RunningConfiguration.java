@@ -144,7 +144,8 @@ final class RunningConfiguration {
 
   /** Reports a change to the {@link LossWatch}; from any thread but the core's. */
   void watchClients(LossWatch.Change change) {
-    var impacts = ServiceImpacts.between(plan(change.before()), plan(change.after()));
+    var impacts =
+        ServiceImpacts.between(plan(change.before()), plan(change.after()), change.duplicated());
     parts.core.soon(() -> parts.losses.onChange(change, impacts));
   }
 

@@ -1,9 +1,13 @@
 package dev.sluice.config;
 
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.service.VirtualServer;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -28,6 +32,9 @@ public record LoadResult(
 
   /** The code of a {@code cluster} block that lists no address of this machine. */
   public static final String NO_DIRECTOR = "no-director";
+
+  /** The code of a second block of the same service. */
+  public static final String DUPLICATE_SERVICE = "duplicate-service";
 
   /** The code of a line that has no effect there. */
   public static final String IGNORED_BY_IPVS = "ipvs-ignored";
@@ -155,5 +162,24 @@ public record LoadResult(
         positions,
         List.of(),
         text);
+  }
+
+  /** The message of {@link #DUPLICATE_SERVICE}. */
+  public static String definedTwice(VirtualServer.Key service) {
+    return "virtual_server " + service + " is defined twice";
+  }
+
+  /** Selects the services that have several blocks in this file, but not in an earlier one. */
+  public Predicate<VirtualServer.Key> duplicatedSince(LoadResult earlier) {
+    Set<String> messages = duplicateMessages();
+    messages.removeAll(earlier.duplicateMessages());
+    return service -> messages.contains(definedTwice(service));
+  }
+
+  private Set<String> duplicateMessages() {
+    return diagnostics.stream()
+        .filter(d -> d.code().equals(DUPLICATE_SERVICE))
+        .map(Diagnostic::message)
+        .collect(Collectors.toCollection(HashSet::new));
   }
 }

@@ -54,7 +54,7 @@ class ClientTrialTest {
     String denying = good.replace("lb_kind DR", WRONG_ALLOW);
     Command.Result denied = apply(denying);
     assertThat(denied.status()).as(denied.err()).isEqualTo(3);
-    assertThat(denied.err()).contains("are denied by allow", "--allow-loss web");
+    assertThat(denied.err()).contains("were denied by allow", "--allow-loss web");
     probe.awaitAnswers(60, Lab.PATIENCE);
     assertThat(hasWarning()).isFalse();
 

@@ -84,7 +84,8 @@ final class Agent {
       if (machine.now().isAfter(end)) {
         throw new CommandException(
             BUSY,
-            "another 'apply --all' or 'rollback --all' is running; try again when it has ended");
+            "another 'apply --all' or 'rollback --all' is running; try again when it has ended."
+                + " One that has lost its connection to this director ends within 30 s");
       }
       machine.pause();
     }

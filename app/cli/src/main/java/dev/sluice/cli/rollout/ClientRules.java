@@ -77,7 +77,7 @@ final class ClientRules {
       removed.add(
           new RemovedService(
               impact.service(), impact.name(), older.isEmpty() ? clients.perSecond() : null));
-      String fact = impact.label() + " would be removed, and has " + clients.describe();
+      String fact = "the change removes " + impact.label() + ", which has " + clients.describe();
       if (!older.isEmpty()) {
         fact +=
             " on the directors that count clients; the older sluice on %s does not"

@@ -42,6 +42,7 @@ final class Rollout {
   private final List<String> active = new ArrayList<>();
   private final Set<String> tried = new HashSet<>();
   private final Set<String> passedSites = new HashSet<>();
+  private volatile String interruption = "interrupted; no director was changed";
 
   Rollout(
       Goal goal,
@@ -89,6 +90,8 @@ final class Rollout {
         all.stream().filter(p -> !p.changes()).forEach(p -> active.add(p.name()));
         return outcome(success(order, RolloutResult.POSSIBLE), objections.overridden());
       }
+      interruption =
+          "interrupted; the trial is rolled back, within 30 s on a director that cannot be reached";
       List<String> failures = tryAll(order, keys);
       return failures.isEmpty()
           ? confirm(order, new Step.Begin(checked.number(), members))
@@ -97,6 +100,11 @@ final class Rollout {
       objections.refuseIfAny(List.of(reason(e)));
       return outcome(RolloutResult.REFUSED, objections.refusals());
     }
+  }
+
+  /** What it means for the directors if the command ends now. Any thread may ask. */
+  String interruption() {
+    return interruption;
   }
 
   /** Collects what speaks against the change. A dry run does this too, so it changes nothing. */
@@ -210,6 +218,8 @@ final class Rollout {
 
   /** The decision is made: a failure of one director does not hold up the others. */
   private RolloutAnswer confirm(List<Participant> order, Step.Begin begin) {
+    interruption =
+        "interrupted while the file was being installed; repeat '" + goal.command() + "'";
     List<String> failures = new ArrayList<>();
     var revise = new Step.Revise(new RevisionRules(goal, all).next(System.currentTimeMillis()));
     for (Participant director : order) {

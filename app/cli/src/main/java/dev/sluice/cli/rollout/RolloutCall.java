@@ -204,17 +204,17 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     Terminal terminal = context.terminal();
     boolean json = Output.of(line) == Output.JSON;
     PrintStream out = json ? terminal.err() : terminal.out();
-    RolloutAnswer outcome =
+    var rollout =
         new Rollout(
-                goal,
-                members,
-                sites,
-                this::connect,
-                Ticker.SYSTEM,
-                options,
-                out::println,
-                terminal.err()::println)
-            .run();
+            goal,
+            members,
+            sites,
+            this::connect,
+            Ticker.SYSTEM,
+            options,
+            out::println,
+            terminal.err()::println);
+    RolloutAnswer outcome = runReportingSignals(rollout, terminal);
     String summary = summary(goal, outcome);
     if (json) {
       terminal.out().println(Api.toJson(outcome));
@@ -238,6 +238,21 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
       case REFUSED, INCOMPLETE, UNRECOGNIZED -> ExitCode.FAILED;
       case ROLLED_BACK, NOTHING_TO_ROLL_BACK -> ExitCode.NO;
     };
+  }
+
+  /** The agents end their trials when a signal ends this process, so it only has to say so. */
+  private static RolloutAnswer runReportingSignals(Rollout rollout, Terminal terminal) {
+    var hook = new Thread(() -> terminal.complain(rollout.interruption()));
+    Runtime.getRuntime().addShutdownHook(hook);
+    try {
+      return rollout.run();
+    } finally {
+      try {
+        Runtime.getRuntime().removeShutdownHook(hook);
+      } catch (IllegalStateException _) {
+        // A signal has already started the hook.
+      }
+    }
   }
 
   private String summary(Goal goal, RolloutAnswer outcome) {

@@ -1,8 +1,10 @@
 package dev.sluice.cli.rollout;
 
+import dev.sluice.api.loss.ServiceImpact;
 import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.Member;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -158,7 +160,9 @@ record RolloutRules(List<Participant> all, List<Member> members, SiteMap sites) 
     if (!masters.isEmpty()) {
       Participant master = masters.getFirst();
       String others = String.join(", ", names);
-      return List.of(
+      List<String> lines = new ArrayList<>(rerouted(master));
+      Collections.addAll(
+          lines,
           (sites.names().isEmpty() ? "all directors" : "the directors of a site")
               + " must agree on "
               + masters.stream()
@@ -176,6 +180,7 @@ record RolloutRules(List<Participant> all, List<Member> members, SiteMap sites) 
               + others
               + ", with its includes and the key, and start sluice there",
           "4. " + command);
+      return lines;
     }
     return all.stream()
         .flatMap(p -> p.preview().droppedPeers().stream())
@@ -183,6 +188,21 @@ record RolloutRules(List<Participant> all, List<Member> members, SiteMap sites) 
         .distinct()
         .map(address -> stopFirst(address) + orRemove(address))
         .toList();
+  }
+
+  /** The steps for an intended change would carry out a typing error, so this comes before them. */
+  private static List<String> rerouted(Participant master) {
+    List<String> services =
+        ClientRules.impacts(master)
+            .filter(impact -> impact.kind() == ServiceImpact.Kind.REROUTED)
+            .map(impact -> impact.label() + " may lose its clients: " + impact.detail())
+            .toList();
+    List<String> lines = Trials.limited(services);
+    if (!services.isEmpty()) {
+      lines.add(
+          "first check the vrrp_instance for a typing error; the steps below are only for an intended change");
+    }
+    return lines;
   }
 
   /**

@@ -180,9 +180,22 @@ final class SiteClients {
   /** The services whose clients were seen to be served. */
   List<String> served() {
     return remaining()
-        .filter(s -> s.finding.result() != Result.LOST && obstacle(s) == null)
+        .filter(s -> s.finding.result() != Result.LOST && !hasFallen(s) && obstacle(s) == null)
         .map(service -> service.impact.label())
         .toList();
+  }
+
+  /** A sentence for each service that has lost many clients, but too few to fail the trial. */
+  List<String> warnings() {
+    return remaining()
+        .filter(SiteClients::hasFallen)
+        .map(service -> "warning: " + prefix() + service.finding.evidence())
+        .toList();
+  }
+
+  private static boolean hasFallen(Service service) {
+    return service.finding.result() == Result.PARTLY_SERVED
+        && !service.finding.evidence().isEmpty();
   }
 
   /** The directors and services whose clients could not be judged, a sentence each. */

@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Runs the trials of one change. Each director's agent judges its servers and problems, and this
@@ -39,6 +40,7 @@ final class Trials {
   private final Consumer<String> progress;
   private final List<Participant> passed = new ArrayList<>();
   private final List<SiteClients> sites = new ArrayList<>();
+  private final List<String> warnings = new ArrayList<>();
   private final List<String> unverified = new ArrayList<>();
 
   Trials(
@@ -105,6 +107,7 @@ final class Trials {
       progress.accept(
           site.prefix() + "clients are served by " + String.join(", ", limited(served)));
     }
+    warnings.addAll(site.warnings());
     unverified.addAll(site.unverified());
   }
 
@@ -130,9 +133,12 @@ final class Trials {
     sites.forEach(this::verifyClients);
   }
 
-  /** What the finished sites could not verify about their clients, a sentence each. */
+  /**
+   * What the finished sites could not verify about their clients, a sentence each. Warnings come
+   * first, because the command prints only the first few.
+   */
   List<String> unverified() {
-    return List.copyOf(unverified);
+    return Stream.concat(warnings.stream(), unverified.stream()).toList();
   }
 
   private void verifyClients(SiteClients site) {
@@ -158,7 +164,11 @@ final class Trials {
         }
         case PASSED -> {
           reasons.forEach(report);
-          report.accept(prefix + "passed");
+          boolean clientsFollow = rules.judgesClients() && director.state().serves();
+          report.accept(
+              prefix
+                  + "passed its checks"
+                  + (clientsFollow ? "; its clients are still being judged" : ""));
           return true;
         }
         case FAILED -> {

@@ -41,7 +41,9 @@ final class WhyServiceText {
           .append(
               notForwarded != null
                   ? ", but " + notForwarded + "\n"
-                  : p.signs().isEmpty() ? withoutSign(s, why, !fromPeers.isEmpty()) : fallback(s) + "\n")
+                  : p.signs().isEmpty()
+                      ? withoutSign(s, why, !fromPeers.isEmpty())
+                      : fallback(s) + "\n")
           .append(TroubleText.paragraphs(p.signs(), "  ! "))
           .append(clients(s, p.signs().isEmpty()))
           .append(ClientRatesText.lacking(why.ratesLack()))
@@ -58,7 +60,7 @@ final class WhyServiceText {
                       + " handshake\n"
                   : "")
           .append(whereClientsGo(s))
-.append(fromPeers);
+          .append(fromPeers);
     }
     return text.toString();
   }

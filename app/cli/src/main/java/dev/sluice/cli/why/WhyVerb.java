@@ -86,7 +86,8 @@ public final class WhyVerb implements Verb {
     return text(daemon, WhyAnswer.from(answer(daemon, kind, name)));
   }
 
-  private static String text(Connection daemon, WhyAnswer answer) throws NoDaemonException, RefusedException {
+  private static String text(Connection daemon, WhyAnswer answer)
+      throws NoDaemonException, RefusedException {
     String present = present(answer, peers(daemon, answer));
     List<Event> earlier = answer.earlier();
     if (earlier == null || earlier.isEmpty()) {
@@ -98,8 +99,10 @@ public final class WhyVerb implements Verb {
   }
 
   /** The other directors, if the answer is about a service that is left to them. */
-  private static List<StatusReport.Peer> peers(Connection daemon, WhyAnswer answer) throws NoDaemonException, RefusedException {
-    return answer instanceof WhyService why && why.services().stream().anyMatch(place -> place.service().isLeftToPeers())
+  private static List<StatusReport.Peer> peers(Connection daemon, WhyAnswer answer)
+      throws NoDaemonException, RefusedException {
+    return answer instanceof WhyService why
+            && why.services().stream().anyMatch(place -> place.service().isLeftToPeers())
         ? daemon.ask(Request.Status.withoutServices(), StatusReport.class).peers()
         : List.of();
   }
@@ -109,7 +112,8 @@ public final class WhyVerb implements Verb {
       case Why why -> new WhyText(why, Instant.now()).text();
       case WhyAnnounced why -> AnnounceText.why(why, Instant.now());
       case WhyReal real -> new WhyRealText(real, Instant.now()).text() + cluster(real.kubernetes());
-      case WhyService services -> WhyServiceText.of(services, peers) + cluster(services.kubernetes());
+      case WhyService services ->
+          WhyServiceText.of(services, peers) + cluster(services.kubernetes());
     };
   }
 

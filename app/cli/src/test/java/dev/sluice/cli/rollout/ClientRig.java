@@ -2,6 +2,7 @@ package dev.sluice.cli.rollout;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.loss.ServiceImpact;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.RolloutAnswer;
 import dev.sluice.cli.rollout.FakeClients.Fate;
@@ -99,7 +100,7 @@ abstract class ClientRig extends RolloutRig {
   static final List<Member> SIX =
       IntStream.rangeClosed(1, 6).mapToObj(i -> new Member("lb" + i, "192.0.2." + i)).toList();
 
-  private static final Map<String, ServicePlan> PLANS = new HashMap<>();
+  private static final Map<String, LoadResult> LOADED = new HashMap<>();
 
   /** The seconds since each site's master has got the new file. */
   private final int[] onTrial = new int[3];
@@ -132,15 +133,22 @@ abstract class ClientRig extends RolloutRig {
     return new Group(service, STEADY, Fate.SERVED, after);
   }
 
-  private static ServicePlan plan(Map<String, String> files) {
-    return PLANS.computeIfAbsent(
+  private static List<ServiceImpact> impacts(LoadResult before, LoadResult next) {
+    return ServiceImpacts.between(
+        ServicePlan.of(before.configuration(), true, true),
+        ServicePlan.of(next.configuration(), true, true),
+        next.duplicatedSince(before));
+  }
+
+  private static LoadResult load(Map<String, String> files) {
+    return LOADED.computeIfAbsent(
         files.get(""),
         text -> {
           LoadResult loaded = ConfigLoader.parse("x", text, ConfigEnvironment.ofDirector("a"));
           assertThat(loaded.diagnostics())
               .filteredOn(d -> d.severity() == Diagnostic.Severity.ERROR)
               .isEmpty();
-          return ServicePlan.of(loaded.configuration(), true, true);
+          return loaded;
         });
   }
 
@@ -161,7 +169,7 @@ abstract class ClientRig extends RolloutRig {
       machine.members = SIX;
       machine.sites = sites;
       machine.traffic = clients.get(i)::report;
-      machine.impacts = next -> ServiceImpacts.between(plan(machine.active), plan(next));
+      machine.impacts = next -> impacts(load(machine.active), load(next));
     }
     onTrial[1] = 0;
     onTrial[2] = 0;

@@ -1,11 +1,13 @@
 package dev.sluice.cli.rollout;
 
 import static dev.sluice.api.status.FailureReason.DENIED;
+import static dev.sluice.api.status.FailureReason.LIMIT;
 import static dev.sluice.api.status.FailureReason.NO_SERVER;
 import static dev.sluice.cli.rollout.FakeClients.Fate.FORWARDED;
 import static dev.sluice.cli.rollout.FakeClients.Fate.SERVED;
 import static dev.sluice.cli.rollout.FakeClients.Fate.UNSEEN;
 import static dev.sluice.cli.rollout.FakeClients.Fate.failing;
+import static dev.sluice.cli.rollout.FakeClients.Fate.partly;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.rollout.RolloutAnswer;
@@ -35,12 +37,13 @@ class ClientRulesTest extends ClientRig {
     assertThat(outcome.reasons().getFirst())
         .matches(
             "site busy: web \\(192.0.2.10:80/tcp\\) served \\d+ clients a second before the change,"
-                + " and serves none now: \\d+ attempts a second are denied by allow, deny or a block");
+                + " and none after it: \\d+ attempts a second were denied by allow, deny or a block");
     assertThat(outcome.reasons())
         .contains(
             "correct the file; if the loss is intended, add --allow-loss web",
             "site idle had passed, and is rolled back too",
             "site last never ran the file");
+    assertThat(progress).contains("lb3: passed its checks; its clients are still being judged");
   }
 
   @ParameterizedTest
@@ -108,8 +111,8 @@ class ClientRulesTest extends ClientRig {
     assertThat(outcome.result()).isEqualTo(RolloutResult.POSSIBLE);
     assertThat(outcome.removed().getFirst().clientsPerSecond()).isBetween(1900.0, 2100.0);
     assertThat(printed)
-        .anyMatch(
-            line -> line.matches("web \\(.*\\) would be removed, and has \\d{4} clients a second"));
+        .anyMatch(line ->
+            line.matches("the change removes web \\(.*\\), which has \\d{4} clients a second"));
   }
 
   @Test
@@ -265,5 +268,71 @@ class ClientRulesTest extends ClientRig {
                     + DNS
                     + ")\",\"connections\":5}]");
     assertThat(apply(MOVED).result()).isEqualTo(RolloutResult.REFUSED);
+  }
+
+  @Test
+  void aLossOfLessThanHalfPassesWithAWarning() {
+    start(1, List.of(new Group(WEB, (_, _) -> 100, SERVED, partly(0.65, LIMIT))));
+    RolloutAnswer outcome = apply(adding("web", "max_new_connections_per_client 65"));
+    assertThat(outcome.result()).isEqualTo(RolloutResult.DONE);
+    assertThat(outcome.unverified().getFirst())
+        .matches(
+            "warning: site busy: web .* served \\d+ clients a second before the change, and \\d+ after it: .* connection limit");
+    assertThat(progress).noneMatch(line -> line.contains("clients are served by"));
+  }
+
+  @Test
+  void newFailuresThatCostNoClientsGetNoWarning() {
+    start(
+        1,
+        List.of(
+            new Group(WEB, (_, _) -> 1000, SERVED, SERVED),
+            new Group(WEB, (_, _) -> 1000, UNSEEN, failing(DENIED))));
+    assertThat(apply(SCHEDULER).unverified()).noneMatch(line -> line.startsWith("warning"));
+    assertThat(progress).contains("site busy: clients are served by web (" + WEB + ")");
+  }
+
+  @Test
+  void aBusyServiceThatIsMistypedOntoAnotherWithTheSameServersIsRefused() {
+    String shop =
+        "virtual_server 192.0.2.10 8080 {\nlb_algo wlc\nlb_kind DR\nprotocol TCP\nreal_server 192.0.2.21 8080 {\n}\n}\n";
+    String typo = FILE + shop.replace("10 8080", "10 80");
+    start(1, List.of(steady("192.0.2.10:8080/tcp", SERVED)));
+    assertThat(apply(FILE + shop).result()).isEqualTo(RolloutResult.DONE);
+
+    dryRun = true;
+    RolloutAnswer outcome = apply(typo);
+    assertThat(outcome.result()).isEqualTo(RolloutResult.REFUSED);
+    assertThat(String.join("\n", outcome.reasons()))
+        .contains("its servers reappear in " + WEB, "--allow-loss 192.0.2.10:8080/tcp");
+    assertThat(apply(FILE).result()).as("a plain removal").isEqualTo(RolloutResult.POSSIBLE);
+    allowedLosses = List.of("192.0.2.10:8080");
+    assertThat(apply(typo).result()).isEqualTo(RolloutResult.POSSIBLE);
+  }
+
+  @Test
+  void aMistypedVipIsNamedBeforeTheStepsThatAvoidTwoMasters() {
+    start(1, List.of());
+    // The fake directors report a VRRP disagreement for a file with the word "vrid".
+    List<String> reasons = apply(edited("192.0.2.10/24", "192.0.2.100/24") + "# vrid\n").reasons();
+    assertThat(String.join("\n", reasons))
+        .startsWith("web (" + WEB + ") may lose its clients: its address 192.0.2.10")
+        .containsSubsequence("typing error", "systemctl stop sluice");
+  }
+
+  @Test
+  void anInterruptionIsExplainedByTheStepThatItEnds() {
+    start(1, List.of());
+    List<String> messages = new ArrayList<>();
+    Runnable clients = ticker.eachSecond;
+    ticker.eachSecond =
+        () -> {
+          clients.run();
+          messages.add(rollout.interruption());
+        };
+    watch = Duration.ofSeconds(5);
+    var _ = apply(SCHEDULER);
+    assertThat(messages).isNotEmpty().allMatch(text -> text.contains("the trial is rolled back"));
+    assertThat(rollout.interruption()).contains("being installed; repeat");
   }
 }

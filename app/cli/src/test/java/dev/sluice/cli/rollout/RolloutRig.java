@@ -45,6 +45,11 @@ abstract class RolloutRig {
   /** The clock of the command and of all directors. */
   FakeTicker ticker = new FakeTicker();
 
+  /** The latest command. */
+  Rollout rollout;
+
+  final List<String> progress = new ArrayList<>();
+
   /** The difference that the commands have printed. */
   final List<String> printed = new ArrayList<>();
 
@@ -129,7 +134,8 @@ abstract class RolloutRig {
 
   RolloutAnswer run(Goal goal, List<Member> members) {
     var options = options();
-    return new Rollout(
+    rollout =
+        new Rollout(
             goal,
             members,
             SiteMap.of(members, sites),
@@ -137,8 +143,8 @@ abstract class RolloutRig {
             ticker,
             options,
             printed::add,
-            _ -> {})
-        .run();
+            progress::add);
+    return rollout.run();
   }
 
   static Goal goal(Map<String, String> files) {

@@ -69,7 +69,8 @@ class FailOpenTextTest {
 
   private static String why(boolean open, Symptom... signs) {
     return WhyServiceText.of(
-        new WhyService(List.of(new WhyService.Place(service(open), List.of(signs))), null), List.of());
+        new WhyService(List.of(new WhyService.Place(service(open), List.of(signs))), null),
+        List.of());
   }
 
   @Test

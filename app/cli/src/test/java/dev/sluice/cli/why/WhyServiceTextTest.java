@@ -98,15 +98,19 @@ class WhyServiceTextTest {
   @Test
   void rareClientsAreJudgedByTheLastMinute() {
     var minute = new ClientCounts(0, 0, 0, 0, 0, 3, 0, 0);
-    assertThat(WhyServiceText.of(withRates(Serving.MASTER, ClientCounts.NONE, minute, ""), List.of()))
-        .contains("no connection attempt in the last 5 s; most of those in the last minute failed", "0 served, 3 failed (refused by the server)")
+    assertThat(
+            WhyServiceText.of(withRates(Serving.MASTER, ClientCounts.NONE, minute, ""), List.of()))
+        .contains(
+            "no connection attempt in the last 5 s; most of those in the last minute failed",
+            "0 served, 3 failed (refused by the server)")
         .doesNotContain("attempts fail", "check that each server");
   }
 
   @Test
   void anOutcomeThatCannotBeSeenIsNotCalledHealthy() {
     var counts = new ClientCounts(0, 50, 0, 0, 0, 0, 0, 0);
-    assertThat(WhyServiceText.of(withRates(Serving.MASTER, counts, counts, "It is hidden"), List.of()))
+    assertThat(
+            WhyServiceText.of(withRates(Serving.MASTER, counts, counts, "It is hidden"), List.of()))
         .contains("cannot see", "10/s forwarded (outcome not visible)", "It is hidden.")
         .doesNotContain("no sign");
   }
@@ -114,7 +118,9 @@ class WhyServiceTextTest {
   @Test
   void aBackupThatLacksTheRatesOfAPeerSaysSo() {
     var why = withRates(Serving.STANDBY, ClientCounts.NONE, ClientCounts.NONE, "");
-    assertThat(WhyServiceText.of(why.lacking(List.of("lb1 runs an older version of sluice")), List.of()))
+    assertThat(
+            WhyServiceText.of(
+                why.lacking(List.of("lb1 runs an older version of sluice")), List.of()))
         .contains("client rates are incomplete: lb1 runs an older version")
         .doesNotContain("no sign");
   }
@@ -211,7 +217,9 @@ class WhyServiceTextTest {
     assertThat(WhyServiceText.of(upWithDrops("\"no_server\":6"), List.of()))
         .contains("(no_server): 6", "uthreshold")
         .doesNotContain("no sign");
-    assertThat(WhyServiceText.of(upWithDrops(""), List.of())).contains("no sign").doesNotContain("no_server");
+    assertThat(WhyServiceText.of(upWithDrops(""), List.of()))
+        .contains("no sign")
+        .doesNotContain("no_server");
   }
 
   @Test
@@ -219,13 +227,15 @@ class WhyServiceTextTest {
     assertThat(WhyServiceText.of(upWithDrops("\"collision\":7"), List.of()))
         .contains("(collision): 7")
         .doesNotContain("no sign");
-    assertThat(WhyServiceText.of(upWithDrops("\"awaited\":7,\"too_big\":7"), List.of())).contains("no sign");
+    assertThat(WhyServiceText.of(upWithDrops("\"awaited\":7,\"too_big\":7"), List.of()))
+        .contains("no sign");
   }
 
   /** Its nodes pass their checks. */
   @Test
   void aKubernetesServiceWithoutPodsIsNotCalledFreeOfTrouble() {
-    assertThat(WhyServiceText.of(upWithDrops("").with(List.of("default/web has no pods")), List.of()))
+    assertThat(
+            WhyServiceText.of(upWithDrops("").with(List.of("default/web has no pods")), List.of()))
         .isEqualTo("192.0.2.1:80/tcp is up\n");
   }
 
@@ -277,7 +287,8 @@ class WhyServiceTextTest {
             "subject":{"kind":"service","id":"%s"},"summary":"a server is dead"}}]}}
         """
             .formatted(services, count, subject);
-    return WhyServiceText.of(withRates(Serving.STANDBY, served, served, ""), List.of(Api.from(Peer.class, peer)));
+    return WhyServiceText.of(
+        withRates(Serving.STANDBY, served, served, ""), List.of(Api.from(Peer.class, peer)));
   }
 
   @Test

@@ -8,13 +8,16 @@ import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.ClientCounts;
 import dev.sluice.api.status.TrafficReport;
+import dev.sluice.config.LoadResult;
 import dev.sluice.config.diff.ConfigurationChanges;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.service.VirtualServer;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * Warns when a service loses its clients after a reload or an {@code apply} on this director. Only
@@ -56,11 +59,28 @@ public final class LossWatch {
    * A configuration that has just become active.
    *
    * @param words what has changed, as the log says it
+   * @param duplicated selects the services to which the change gives a second block
    * @param watch false for a trial of {@code apply --all}, which the command watches, and for the
    *     end of a trial
    */
   public record Change(
-      Instant at, String words, Configuration before, Configuration after, boolean watch) {}
+      Instant at,
+      String words,
+      Configuration before,
+      Configuration after,
+      Predicate<VirtualServer.Key> duplicated,
+      boolean watch) {
+    static Change between(
+        Instant at, String words, LoadResult before, LoadResult after, boolean watch) {
+      return new Change(
+          at,
+          words,
+          before.configuration(),
+          after.configuration(),
+          after.duplicatedSince(before),
+          watch);
+    }
+  }
 
   private record Watched(
       ServiceImpact impact, ClientBaseline baseline, Change change, int number, long second) {}

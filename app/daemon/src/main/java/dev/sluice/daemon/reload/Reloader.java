@@ -377,9 +377,7 @@ public final class Reloader {
       return failed(name, running.generation, String.valueOf(e.getMessage()));
     }
     if (!changes.isEmpty()) {
-      target.changed(
-          new LossWatch.Change(
-              now(), words, running.loaded.configuration(), next.configuration(), watch));
+      target.changed(LossWatch.Change.between(now(), words, running.loaded, next, watch));
     }
     List<String> unused =
         new ArrayList<>(target.overridden(!keepOverrides && next.losses().isEmpty()));

@@ -138,7 +138,8 @@ public final class RolloutPreview {
             servers.checkSeconds(),
             links(before, next),
             Inspector.of(running.loaded(), loaded, planBefore, planAfter),
-            ServiceImpacts.between(planBefore, planAfter)));
+            ServiceImpacts.between(
+                planBefore, planAfter, loaded.duplicatedSince(running.loaded()))));
   }
 
   /** The addresses of the running services. */

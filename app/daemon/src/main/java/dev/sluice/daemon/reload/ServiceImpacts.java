@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +36,8 @@ public final class ServiceImpacts {
   /** For each server address or source, the first service to which the change adds it. */
   private final Map<Object, VirtualServer.Key> arrivals = new HashMap<>();
 
-  private ServiceImpacts(ServicePlan before, ServicePlan next) {
+  private ServiceImpacts(
+      ServicePlan before, ServicePlan next, Predicate<VirtualServer.Key> duplicated) {
     this.before = before;
     this.next = next;
     servicesBefore = Departures.services(before);
@@ -45,24 +47,32 @@ public final class ServiceImpacts {
     Set<MarkRule> known = Set.copyOf(before.rules());
     newRules = next.rules().stream().filter(rule -> !known.contains(rule)).toList();
     if (!servicesNext.keySet().containsAll(servicesBefore.keySet())) {
-      servicesNext.forEach(this::findArrivals);
+      servicesNext.forEach((key, service) -> findArrivals(key, service, duplicated.test(key)));
     }
   }
 
-  /** One impact for each service of {@code before}, in its order. */
-  public static List<ServiceImpact> between(ServicePlan before, ServicePlan next) {
-    var impacts = new ServiceImpacts(before, next);
+  /**
+   * One impact for each service of {@code before}, in its order.
+   *
+   * @param duplicated selects the services to which the change gives a second block
+   */
+  public static List<ServiceImpact> between(
+      ServicePlan before, ServicePlan next, Predicate<VirtualServer.Key> duplicated) {
+    var impacts = new ServiceImpacts(before, next, duplicated);
     List<ServiceImpact> all = new ArrayList<>();
     impacts.servicesBefore.forEach((key, old) -> all.add(impacts.of(key, old)));
     return all;
   }
 
-  private void findArrivals(VirtualServer.Key key, VirtualServer service) {
+  /** A block that is mistyped onto another service may bring only servers that this had already. */
+  private void findArrivals(VirtualServer.Key key, VirtualServer service, boolean duplicated) {
     Set<Object> had =
         Stream.ofNullable(servicesBefore.get(key))
             .flatMap(ServiceImpacts::servers)
             .collect(Collectors.toSet());
-    servers(service).filter(s -> !had.contains(s)).forEach(s -> arrivals.putIfAbsent(s, key));
+    servers(service)
+        .filter(s -> duplicated || !had.contains(s))
+        .forEach(s -> arrivals.putIfAbsent(s, key));
   }
 
   /** Ports are left out, because a mistyped port is usually mistyped for the servers, too. */

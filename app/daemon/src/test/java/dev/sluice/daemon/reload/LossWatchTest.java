@@ -85,9 +85,10 @@ class LossWatchTest {
   private void change(String text, boolean watched) {
     Configuration next = parse(text);
     watch.onChange(
-        new LossWatch.Change(Instant.EPOCH, "web changed (deny)", running, next, watched),
+        new LossWatch.Change(
+            Instant.EPOCH, "web changed (deny)", running, next, _ -> false, watched),
         ServiceImpacts.between(
-            ServicePlan.of(running, true, true), ServicePlan.of(next, true, true)));
+            ServicePlan.of(running, true, true), ServicePlan.of(next, true, true), _ -> false));
     running = next;
   }
 

@@ -51,6 +51,9 @@ public final class LossJudge {
   /** The usual clients cannot cause this many failures each, so they come from a flood. */
   private static final int FLOOD_FACTOR = 20;
 
+  /** With new failures, a service that serves at most this share of its clients gets a warning. */
+  private static final double WARNING_SHARE = 0.9;
+
   private LossJudge() {}
 
   /** What has become of the clients. */
@@ -77,7 +80,8 @@ public final class LossJudge {
   /**
    * The judgement of one service.
    *
-   * @param evidence a sentence for {@link Result#LOST} and {@link Result#SUSPECT}; otherwise empty
+   * @param evidence a sentence for {@link Result#LOST} and {@link Result#SUSPECT}, and for {@link
+   *     Result#PARTLY_SERVED} if the new failures have cost many clients; otherwise empty
    */
   public record Finding(Result result, String evidence) {}
 
@@ -135,7 +139,7 @@ public final class LossJudge {
     int pause = before.had(reason) ? before.longestLullSeconds() : before.longestPauseSeconds();
     return new Finding(
         period.weigh(2 * pause, DEVIATIONS_IF_UNSEEN),
-        period.describeLoss() + "attempts are " + reason.description());
+        period.describeLoss() + "attempts were " + reason.description());
   }
 
   /** Judges the most recent period that holds enough evidence. */
@@ -156,7 +160,13 @@ public final class LossJudge {
         return new Finding(result, period.evidence());
       } else if (result != Result.TOO_FEW) {
         // Clients that were served earlier do not clear a suspicion about the latest ones.
-        return undecided.result() == Result.SUSPECT ? undecided : new Finding(result, "");
+        return undecided.result() == Result.SUSPECT
+            ? undecided
+            : new Finding(
+                result,
+                result == Result.PARTLY_SERVED && period.hasFallen()
+                    ? period.describeFailures()
+                    : "");
       }
     }
     return undecided;
@@ -191,6 +201,13 @@ public final class LossJudge {
           && ClientBaseline.passed(counts) < before.perSecond() * seconds / 2;
     }
 
+    /** Whether clearly fewer clients are served, and enough attempts newly fail to explain that. */
+    boolean hasFallen() {
+      return before.hadClients()
+          && ClientBaseline.passed(counts) <= WARNING_SHARE * before.perSecond() * seconds
+          && hasManyNewFailures();
+    }
+
     /** Whether the shortfall is too long for a pause between bursts, and too large for chance. */
     Result weigh(int pause, int deviations) {
       if (seconds > pause
@@ -206,9 +223,12 @@ public final class LossJudge {
     }
 
     private boolean mostFail() {
-      double failures = newFailures();
-      return failures > ClientBaseline.passed(counts)
-          && failures >= Math.max(MIN_FAILURES, MIN_FAILING_SHARE * before.perSecond() * seconds);
+      return newFailures() > ClientBaseline.passed(counts) && hasManyNewFailures();
+    }
+
+    private boolean hasManyNewFailures() {
+      return newFailures()
+          >= Math.max(MIN_FAILURES, MIN_FAILING_SHARE * before.perSecond() * seconds);
     }
 
     /** Each reason is compared separately, so that a flood does not hide denied clients. */
@@ -222,7 +242,7 @@ public final class LossJudge {
 
     String describeLoss() {
       long passed = ClientBaseline.passed(counts);
-      return "%s served %s before the change, and serves %s now: "
+      return "%s served %s before the change, and %s after it: "
           .formatted(impact.label(), before.describe(), passed == 0 ? "none" : rate(passed));
     }
 
@@ -230,14 +250,21 @@ public final class LossJudge {
       String loss = describeLoss();
       if (!mostFail()) {
         return lacksServers()
-            ? loss + "attempts are " + FailureReason.NO_SERVER.description()
-            : loss + "clients no longer arrive, and " + impact.detail();
+            ? loss + "attempts were " + FailureReason.NO_SERVER.description()
+            : loss + "clients no longer arrived, and " + impact.detail();
       }
+      return describeFailures();
+    }
+
+    String describeFailures() {
       FailureReason main =
           Stream.of(FailureReason.values())
               .max(Comparator.comparingDouble(this::newFailures))
               .orElseThrow();
-      return loss + rate(counts.failed(main)) + " attempts a second are " + main.description();
+      return describeLoss()
+          + rate(counts.failed(main))
+          + " attempts a second were "
+          + main.description();
     }
 
     private String rate(long count) {

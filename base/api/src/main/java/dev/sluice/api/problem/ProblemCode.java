@@ -294,7 +294,7 @@ public enum ProblemCode {
   CLIENTS_LOST_AFTER_CHANGE(
       WARNING,
       "A service lost most of its clients on this director right after a reload or an apply. The message names the change. It ends when this director serves the clients again, when the change is undone, or ten minutes after the change. It stays after a switchover, because the clients may fail again when they return; the message then says that they are left to another director.",
-      "'sluice rollback' undoes the change"),
+      "'sluice rollback' undoes the latest change; after a later reload, undo the named change in the file and run 'sluice reload'"),
   CONFIG_REFUSED(
       WARNING,
       "The last reload was refused, or was applied only in part.",

@@ -18,6 +18,7 @@ import static dev.sluice.config.read.service.ServiceKeywords.PROTOCOL;
 import static dev.sluice.config.read.service.ServiceKeywords.SERVICE_SMTP_ALERT;
 import static dev.sluice.config.read.service.ServiceKeywords.SERVICE_SNMP_NAME;
 
+import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.forwarding.ConnectionLimits;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
@@ -91,8 +92,8 @@ public final class VirtualServerCompletion {
       if (before != null) {
         diagnostics.lint(
             b.at,
-            "duplicate-service",
-            "virtual_server " + server.key() + " is defined twice",
+            LoadResult.DUPLICATE_SERVICE,
+            LoadResult.definedTwice(server.key()),
             "its real servers are merged into the first one",
             "put all real servers into one block",
             Diagnostics.first(context.positions().get("virtual_server " + server.key())));
