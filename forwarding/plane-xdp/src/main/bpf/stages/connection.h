@@ -207,7 +207,8 @@ __noinline int find_flow(struct opening *o)
 	}
 	number = o->flow.service;
 	service = AT(services, number);
-	if (!has_states(o->protocol) || (service && comes_of_flood(o, service)))
+	/* No peer sends the connections of a removed service, and open_conn() passes its packets to the stack. */
+	if (!has_states(o->protocol) || (service && (service->flags & SERVICE_REMOVED || comes_of_flood(o, service))))
 		return FLOW_OPENS;
 	if (service && o->event != EV_SYN && may_be_sent(o, service))
 		return FLOW_UNKNOWN;

@@ -202,6 +202,9 @@ static __always_inline int entrance(struct opening *o, struct service *service)
 
 	if (o->event == EV_RELATED)
 		return -VERDICT_NO_CONNECTION;
+	/* A removed service stays in the index for its entries. A program may listen at its address by now. */
+	if (service->flags & SERVICE_REMOVED)
+		return -VERDICT_NO_SERVICE;
 	if (has_states(o->protocol) && !o->moved && !opens(o->event) && !comes_of_flood(o, service))
 		return -VERDICT_NO_CONNECTION;
 	if (!ASKS && is_for_kernel(o))

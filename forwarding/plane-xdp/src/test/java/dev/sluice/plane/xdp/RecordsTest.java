@@ -873,6 +873,22 @@ class RecordsTest {
   }
 
   @Test
+  void aProgramThatTakesOverTheAddressOfARemovedServiceGetsEverySegmentAtOnce() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.DR));
+      r.apply(ServiceTable.empty());
+      assertThat(r.send(r.backup, r.request(1, SYN, 0)).passed(hook)).isTrue();
+      assertThat(r.send(r.backup, r.request(1, ACK, 501)).passed(hook)).as("with sync").isTrue();
+
+      r.backup.plane.awaitConnections(true);
+      assertThat(r.send(r.backup, r.request(2, SYN, 0)).passed(hook)).isTrue();
+      assertThat(r.send(r.backup, r.request(2, ACK, 501)).passed(hook))
+          .as("after a takeover")
+          .isTrue();
+    });
+  }
+
+  @Test
   void aConnectionThatWeEndIsResetAtOnce() {
     run(r -> {
       r.apply(table(ForwardingMethod.DR));

@@ -417,6 +417,23 @@ class SharedConnectionsTest {
     }
   }
 
+  /** A peer that has removed the service first would otherwise go on reporting a difference. */
+  @Test
+  void theServersOfARemovedServiceAreReportedAsRemoved() {
+    try (Rig rig = Rig.open()) {
+      ServiceTable table = table(3);
+      rig.apply(table);
+      ConnectionStore store = rig.plane.connectionStore();
+      long before = store.look();
+      rig.apply(ServiceTable.empty());
+      long after = store.look();
+      assertThat(store.removed(before))
+          .hasSize(table.services().stream().mapToInt(service -> service.reals().size()).sum())
+          .allMatch(SharedConnection.Server::removed);
+      assertThat(store.removed(after)).isEmpty();
+    }
+  }
+
   /** A peer that names unknown servers must not take the room of existing ones. */
   @Test
   void serversThatOnlyOthersKnowTakeAQuarterOfTheRoom() {

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntFunction;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -188,16 +189,21 @@ public final class SharedConnections implements ConnectionStore {
       }
       withheld = byTable;
       lastLook = marks.look(clock.getAsInt(), anew);
-      removals.look(
-          lastLook,
-          maps.realLimit(),
-          this::isRemoved,
-          real -> {
-            long service = (long) real * Layout.Real.SIZE + Layout.Real.SERVICE;
-            return server(readings.names(), maps.reals.get(JAVA_INT, service), real);
-          });
+      removals.look(lastLook, maps.realLimit(), this::isRemoved, this::namesForRemovals);
     }
     return lastLook;
+  }
+
+  private IntFunction<@Nullable Server> namesForRemovals() {
+    TableReader.Names names = readings.names();
+    return real -> {
+      long at = (long) real * Layout.Real.SIZE + Layout.Real.SERVICE;
+      VirtualServer.Key service = names.service(maps.reals.get(JAVA_INT, at));
+      RealKey key = names.real(real);
+      return service == null || key == null
+          ? null
+          : new Server(service, key, reals.method(real), true);
+    };
   }
 
   /** Sets a byte of these services for the programs, and clears that of all others. */
