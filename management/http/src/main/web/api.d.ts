@@ -154,6 +154,11 @@ export type DirectorOrder = {
   survives_reboot?: boolean | null;
 };
 
+export type DrainedMachine = {
+  name: string;
+  here: boolean;
+};
+
 export type DriftAnswer = {
   peers: Array<DriftAnswerPeer>;
 };
@@ -442,6 +447,7 @@ export type ServerDrain = {
   state: string;
   since: string;
   connections: number;
+  machine: DrainedMachine | null;
 };
 
 export type ServerWaitAnswer = {
@@ -630,6 +636,7 @@ export type SwitchoverAnswer = {
   took_ms: number | null;
   reason: string | null;
   connections: string | null;
+  successor: string | null;
 };
 
 export type SwitchoverOrder = {

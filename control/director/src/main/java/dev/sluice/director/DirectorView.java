@@ -14,6 +14,7 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.catalog.Pause;
 import dev.sluice.director.override.ChangeScope;
+import dev.sluice.director.override.DrainedMachines;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plan.ServiceGroups;
@@ -190,7 +191,10 @@ public final class DirectorView {
 
   /** How far the drain of a pool's server is; null: no operator has taken it out. */
   public @Nullable ServerDrain drain(VirtualServer.Key pool, RealKey server) {
-    return parts.servers().drain(pool, server);
+    ServerDrain drain = parts.servers().drain(pool, server);
+    return drain == null
+        ? null
+        : drain.on(DrainedMachines.ofServer(configuration(), server.address()));
   }
 
   /** How far servers are that an operator waits for, after {@link Input.Watched}. */

@@ -17,19 +17,17 @@ import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.handover.DirectorCall;
 import dev.sluice.cli.handover.RestartDrainCall;
-import dev.sluice.linux.Addresses;
-import dev.sluice.linux.netlink.InterfaceAddress;
-import dev.sluice.linux.netlink.RouteNetlink;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ParseResult;
 
@@ -41,6 +39,9 @@ import picocli.CommandLine.ParseResult;
 public final class MachineCall {
   public static final String KIND = "machine";
   private static final String UNDRAIN = "'sluice undrain machine'";
+
+  /** The daemon resets connections at a whole second, and the command waits to see that. */
+  private static final long RESET_GRACE_NANOS = Duration.ofSeconds(3).toNanos();
 
   private final String verb;
   private final ParseResult line;
@@ -94,14 +95,16 @@ public final class MachineCall {
                 new ServiceChange(
                         ServiceChange.Operation.DRAIN, null, server, null, seconds, then, null)
                     .keeping(keep));
-    return printingJson(() -> drain(servers, changes, sockets, nanos));
+    return printingJson(
+        () -> drain(servers, changes, sockets, nanos, then == ServiceChange.Then.RESET));
   }
 
   private int drain(
       List<String> servers,
       List<ServiceChange> changes,
       LocalConnections sockets,
-      @Nullable Long nanos) {
+      @Nullable Long nanos,
+      boolean resets) {
     long now = System.nanoTime();
     // Both are tried first, so that a refusal of either changes nothing.
     if (!changeServers(changes, true) || orderDirector(false, true, now) != ExitCode.OK) {
@@ -116,13 +119,15 @@ public final class MachineCall {
     }
     // The VIP moves last: a connection that ends just as it moves may keep its entry.
     var idle = new AtomicLong();
+    var reset = new AtomicBoolean();
     int status =
         await(
             ServerWait.Until.DRAINED,
             servers,
-            nanos == null ? null : begun + nanos,
+            nanos == null ? null : begun + nanos + (resets ? RESET_GRACE_NANOS : 0),
             ofDaemon -> {
               ServerWaitAnswer answer = sockets.correct(ofDaemon);
+              reset.set(resets && showsReset(ofDaemon));
               idle.addAndGet(answer.done() ? answer.idle() : 0);
               return answer;
             });
@@ -135,22 +140,59 @@ public final class MachineCall {
       complain(
           "idle connections may be left, and a shutdown would break them; this machine stays drained until "
               + UNDRAIN);
-    } else if (status == ExitCode.OK) {
+    } else if (status == ExitCode.OK || reset.get()) {
+      if (status != ExitCode.OK) {
+        complain("the connections that were left at the deadline have been reset");
+      }
       say(
           "this machine can be shut down; it stays drained until "
               + UNDRAIN
               + ", also after a reboot");
     } else {
-      complain("this machine stays drained until " + UNDRAIN);
+      complain(
+          "a shutdown would break any connection that is left; this machine stays drained until "
+              + UNDRAIN);
     }
     return status;
+  }
+
+  /** Whether the deadline has ended the connections, and no director sends new ones. */
+  static boolean showsReset(ServerWaitAnswer ofDaemon) {
+    return ofDaemon.futile()
+        && ofDaemon.connections() > 0
+        && ofDaemon.waitingFor().stream().noneMatch(why -> why.contains(" is not drained on "));
   }
 
   /** Brings the machine back, and waits at most so long for that. */
   int undrain(long nanos) {
     long end = System.nanoTime() + nanos;
-    List<String> servers = ownServers(status());
-    return printingJson(() -> undrain(servers, end));
+    StatusReport before = status();
+    List<String> servers = ownServers(before);
+    int status = printingJson(() -> undrain(servers, end));
+    List<StatusReport.Real> reals = reals(before).toList();
+    otherMachines(reals, servers, isOnStandby(before)).forEach(this::complain);
+    return status;
+  }
+
+  /** Names the machines that stay drained, as the operator may have meant one of them. */
+  static List<String> otherMachines(
+      List<StatusReport.Real> reals, List<String> own, boolean onStandby) {
+    boolean wasDrained =
+        onStandby || reals.stream().anyMatch(r -> r.drain() != null && own.contains(r.address()));
+    return reals.stream()
+        .flatMap(real -> Stream.ofNullable(real.drainedMachine()))
+        .filter(machine -> !machine.here())
+        .distinct()
+        .map(machine ->
+            (wasDrained ? "" : "this machine was not drained, but ")
+                + machine.name()
+                + " is still drained: "
+                + machine.remedy())
+        .toList();
+  }
+
+  private static Stream<StatusReport.Real> reals(StatusReport status) {
+    return status.services().stream().flatMap(service -> service.reals().stream());
   }
 
   private int undrain(List<String> servers, long end) {
@@ -183,24 +225,18 @@ public final class MachineCall {
     return DaemonQuestion.ask(context.runtime(), new Request.Status(), StatusReport.class);
   }
 
-  /** Without 127.0.0.1 and the like: the other directors would drain their own servers, too. */
+  /** Without the addresses that other directors may have: they would drain their own servers. */
   private List<String> ownServers(StatusReport status) {
-    Set<String> own;
-    try (RouteNetlink netlink = RouteNetlink.open()) {
-      own =
-          netlink.addresses().stream()
-              .map(InterfaceAddress::address)
-              .filter(address -> !address.isLoopbackAddress())
-              .map(Addresses::text)
-              .collect(Collectors.toSet());
+    OwnAddresses own = OwnAddresses.read(status);
+    List<String> all = reals(status).map(StatusReport.Real::address).distinct().toList();
+    for (String server : all) {
+      if (own.maybeShared().contains(server)) {
+        complain(
+            "the server %s is left unchanged, as other directors may have this address, too; if they do not, run 'sluice %s real %s --wait'"
+                .formatted(server, verb, server));
+      }
     }
-    List<String> servers =
-        status.services().stream()
-            .flatMap(service -> service.reals().stream())
-            .map(StatusReport.Real::address)
-            .filter(own::contains)
-            .distinct()
-            .toList();
+    List<String> servers = all.stream().filter(own.unique()::contains).toList();
     if (servers.isEmpty()) {
       throw CommandException.failed(
           "%s machine: no real server has an address of this machine; use 'sluice %s director'"

@@ -1,6 +1,7 @@
 package dev.sluice.cli.doctor;
 
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.status.InstanceState;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.SymptomKind;
 import dev.sluice.config.model.Configuration;
@@ -53,7 +54,7 @@ public final class ClientsCheck {
       }
     }
     if (configuration != null) {
-      for (Explanation e : beforehand(configuration, report != null, known)) {
+      for (Explanation e : beforehand(configuration, report, known)) {
         findings.add(
             Finding.warn(
                 "clients", e.subject() + ": " + e.fact() + "; probably " + e.likely(), e.remedy()));
@@ -71,11 +72,12 @@ public final class ClientsCheck {
   /**
    * Findings from the links.
    *
-   * @param runs whether a daemon will find out more
+   * @param report of the daemon, which will find out more; null: none runs
    * @param known the services and addresses that it has signs of
    */
   private static List<Explanation> beforehand(
-      Configuration configuration, boolean runs, Set<String> known) {
+      Configuration configuration, @Nullable StatusReport report, Set<String> known) {
+    boolean runs = report != null;
     NameLookup names = NameLookup.of(configuration);
     var found = new ArrayList<Explanation>();
     RoutedServers.signs(configuration).stream()
@@ -90,6 +92,13 @@ public final class ClientsCheck {
     try {
       for (Symptom.AddressTaken s : new LinkProbe().look(question).taken()) {
         if (known.contains(Addresses.text(s.vip()))) {
+          continue;
+        }
+        if (isOfDirector(s, configuration)) {
+          // The master has to answer for the VIP, also if it is a real server.
+          if (report != null && isMaster(report, s.vip())) {
+            found.add(perhapsMaster(s));
+          }
           continue;
         }
         found.add(
@@ -116,6 +125,24 @@ public final class ClientsCheck {
               : ProblemCode.ADDRESS_TAKEN;
       default -> ProblemCode.CLIENTS_UNANSWERED;
     };
+  }
+
+  /** Whether a director that is also a real server claims the address of a VRRP instance. */
+  private static boolean isOfDirector(Symptom.AddressTaken claim, Configuration configuration) {
+    var cluster = configuration.cluster();
+    InetAddress host = claim.host();
+    return claim.server()
+        && host != null
+        && cluster != null
+        && cluster.entryOf(host, null).isPresent()
+        && ofInstance(configuration, claim.vip());
+  }
+
+  private static boolean isMaster(StatusReport report, InetAddress vip) {
+    return report.vrrp().stream()
+        .filter(instance -> instance.state() == InstanceState.MASTER)
+        .flatMap(instance -> instance.vips().stream())
+        .anyMatch(held -> held.replaceFirst("/.*", "").equals(Addresses.text(vip)));
   }
 
   private static boolean ofInstance(Configuration configuration, InetAddress vip) {

@@ -123,7 +123,10 @@ public final class SwitchoverVerb implements Verb {
                   : "; this director stays on standby until 'sluice switchover "
                       + answer.instances().getFirst()
                       + " --back'");
-      case POSSIBLE -> names + (back ? " would no longer be on standby" : " would move");
+      case POSSIBLE ->
+          names
+              + (back ? " would no longer be on standby" : " would move")
+              + (answer.successor() == null ? "" : " to " + answer.successor());
       case STAYS -> names + " is no longer on standby; " + answer.reason();
       case REFUSED -> "no switchover of " + names + ": " + answer.reason();
       default -> names + ": " + answer.reason();

@@ -3,6 +3,7 @@ package dev.sluice.cli.status;
 import static dev.sluice.cli.status.StatusText.COLUMNS;
 import static dev.sluice.cli.status.StatusText.NONE;
 
+import dev.sluice.api.override.DrainedMachine;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.api.status.ClientRates;
@@ -21,6 +22,7 @@ import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.cli.text.TroubleText;
 import dev.sluice.config.model.check.WeightReport;
+import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
 import java.io.PrintStream;
 import java.time.Instant;
@@ -129,7 +131,24 @@ public final class ServiceText {
     return ObjectNames.label(names.get(service), service);
   }
 
+  /** The drained servers that are directors, by their addresses and ports. */
+  private Map<String, DrainedMachine> drainedMachines() {
+    Map<String, DrainedMachine> machines = new HashMap<>();
+    if (!drainedSince.isEmpty()) {
+      for (Service service : report.services()) {
+        for (StatusReport.Real real : service.reals()) {
+          DrainedMachine machine = real.drainedMachine();
+          if (machine != null) {
+            machines.put(Addresses.endpoint(real.address(), real.port()), machine);
+          }
+        }
+      }
+    }
+    return machines;
+  }
+
   String overrides() {
+    Map<String, DrainedMachine> machines = drainedMachines();
     var table = new TextTable("  ");
     for (ServiceOverride o : report.overrides()) {
       String real = o.real();
@@ -141,9 +160,15 @@ public final class ServiceText {
                   + label(o.service()),
           words(o),
           "for " + HumanUnits.since(o.since(), now),
-          "ends with: " + endCommand(o));
+          endOf(o, machines.get(real)));
     }
     return table.text();
+  }
+
+  private static String endOf(ServiceOverride o, @Nullable DrainedMachine machine) {
+    return machine == null || o.admin() == null
+        ? "ends with: " + endCommand(o)
+        : "to end the drain, " + machine.remedy();
   }
 
   /** A reset would also undo weights, and remove what was added. */

@@ -3,6 +3,7 @@ package dev.sluice.cli.status;
 import static dev.sluice.cli.status.StatusText.COLUMNS;
 import static dev.sluice.cli.status.StatusText.counters;
 
+import dev.sluice.api.override.DrainedMachine;
 import dev.sluice.api.status.InstanceState;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.VrrpLoop;
@@ -13,6 +14,8 @@ import dev.sluice.cli.text.TextTable;
 import dev.sluice.cli.text.TroubleText;
 import java.time.Instant;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The VRRP instances and sync groups in {@code status} and {@code get}. */
 final class VrrpText {
@@ -20,10 +23,14 @@ final class VrrpText {
   private final Instant now;
   private final boolean wide;
 
+  /** This machine, if it is on standby and also drained as a server. */
+  private final Optional<DrainedMachine> ownMachine;
+
   VrrpText(StatusReport report, Instant now, boolean wide) {
     this.report = report;
     this.now = now;
     this.wide = wide;
+    this.ownMachine = findOwnMachine(report);
   }
 
   /** The instances; below one that is not as configured, why; then the groups. */
@@ -146,10 +153,30 @@ final class VrrpText {
       table.row(
           "    on standby for "
               + HumanUnits.since(v.standsBackSince(), now)
-              + " after a switchover or drain; to end it: 'sluice switchover "
-              + v.name()
-              + " --back', or 'sluice undrain director' for all instances");
+              + " after a switchover or drain; to end it: "
+              + endOfStandby(v));
     }
+  }
+
+  private String endOfStandby(VrrpReport v) {
+    return ownMachine
+        .map(DrainedMachine::remedy)
+        .orElse(
+            "'sluice switchover "
+                + v.name()
+                + " --back', or 'sluice undrain director' for all instances");
+  }
+
+  private static Optional<DrainedMachine> findOwnMachine(StatusReport report) {
+    if (report.overrides().isEmpty()
+        || report.vrrp().stream().allMatch(v -> v.standsBackSince() == null)) {
+      return Optional.empty(); // Reading all services takes long.
+    }
+    return report.services().stream()
+        .flatMap(service -> service.reals().stream())
+        .flatMap(real -> Stream.ofNullable(real.drainedMachine()))
+        .filter(DrainedMachine::here)
+        .findFirst();
   }
 
   private static String lease(VrrpReport v) {

@@ -1,5 +1,6 @@
 package dev.sluice.cli.why;
 
+import dev.sluice.api.override.DrainedMachine;
 import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.ServerTrouble;
 import dev.sluice.api.status.StatusReport.CheckDetail;
@@ -95,13 +96,16 @@ final class WhyRealText {
           "    'drain' and 'maint' last until it reports 'ready', and 'down' until 'up'; 'sluice set real %s weight N' overrides its reports%n"
               .formatted(Addresses.endpoint(r.address(), r.port())));
     } else if (r.drain() != null || draining || r.state() == ServerCondition.MAINTENANCE) {
+      DrainedMachine machine = r.drainedMachine();
       text.append(
           ("    it is drained and gets no new clients; %d active and %d inactive"
                       + " connections are left;")
                   .formatted(r.active(), r.inactive())
-              + " 'sluice undrain real "
-              + Addresses.endpoint(r.address(), r.port())
-              + "' ends that\n");
+              + (machine == null
+                  ? " 'sluice undrain real "
+                      + Addresses.endpoint(r.address(), r.port())
+                      + "' ends that\n"
+                  : " to end that, " + machine.remedy() + "\n"));
     }
     if (ServerTrouble.awaitsFirstCheck(r)) {
       text.append("  it gets no new clients until a new check has passed\n");

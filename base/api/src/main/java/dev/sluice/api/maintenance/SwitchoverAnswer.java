@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param tookMs from our last word as MASTER to the first one of the next; null: nothing moved
  * @param reason why it was refused, or nothing moved, with the remedy; null: it moved
  * @param connections which connections break, in a sentence; null: nothing, as far as is known
+ * @param successor the director that a dry run would move the addresses to; null: not known
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record SwitchoverAnswer(
@@ -25,7 +26,8 @@ public record SwitchoverAnswer(
     @Nullable String master,
     @Nullable Double tookMs,
     @Nullable String reason,
-    @Nullable String connections)
+    @Nullable String connections,
+    @Nullable String successor)
     implements ChangeAnswer {
 
   /** Where no connection breaks. */
@@ -35,7 +37,7 @@ public record SwitchoverAnswer(
       @Nullable String master,
       @Nullable Double tookMs,
       @Nullable String reason) {
-    this(result, instances, master, tookMs, reason, null);
+    this(result, instances, master, tookMs, reason, null, null);
   }
 
   @Override
@@ -47,6 +49,11 @@ public record SwitchoverAnswer(
 
   /** The same, with what the order breaks. */
   public SwitchoverAnswer with(@Nullable String breaks) {
-    return new SwitchoverAnswer(result, instances, master, tookMs, reason, breaks);
+    return new SwitchoverAnswer(result, instances, master, tookMs, reason, breaks, successor);
+  }
+
+  /** The same, with the director that would get the addresses. */
+  public SwitchoverAnswer to(@Nullable String director) {
+    return new SwitchoverAnswer(result, instances, master, tookMs, reason, connections, director);
   }
 }

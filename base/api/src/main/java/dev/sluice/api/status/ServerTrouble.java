@@ -1,14 +1,17 @@
 package dev.sluice.api.status;
 
+import dev.sluice.api.override.DrainedMachine;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Says which servers of a service are down, and why. */
 public final class ServerTrouble {
@@ -87,7 +90,13 @@ public final class ServerTrouble {
     }
     String typed = id.contains(" ") ? '"' + id + '"' : id;
     if (s.state().lacksQuorum() && s.reals().stream().anyMatch(ServerTrouble::isDrained)) {
-      return "sluice undrain service " + typed;
+      // A machine whose server passes its checks helps soonest.
+      return s.reals().stream()
+          .sorted(Comparator.comparing(r -> r.state() == ServerCondition.DOWN))
+          .flatMap(r -> Stream.ofNullable(r.drainedMachine()))
+          .findFirst()
+          .map(DrainedMachine::remedy)
+          .orElse("sluice undrain service " + typed);
     }
     if (s.state().lacksQuorum() && s.reals().stream().anyMatch(ServerTrouble::awaitsFirstCheck)) {
       return "wait for the checks; a shorter warmup starts them sooner";

@@ -1,6 +1,7 @@
 package dev.sluice.api.status;
 
 import dev.sluice.api.PagedList;
+import dev.sluice.api.override.DrainedMachine;
 import dev.sluice.api.override.ServerDrain;
 import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.api.problem.Problem;
@@ -356,6 +357,11 @@ public record StatusReport(
     /** Whether its agent or its {@code weight_header} has drained it, and no operator has. */
     public boolean drainsItself() {
       return state == ServerCondition.DRAINING && drain == null && weightSource != null;
+    }
+
+    /** The director that this server is; null if it is none, or is not drained. */
+    public @Nullable DrainedMachine drainedMachine() {
+      return drain == null ? null : drain.machine();
     }
 
     /** Whether a pause is all that keeps new clients from it. */

@@ -225,7 +225,8 @@ public record Why(
                 + " after a switchover or drain, and does not preempt; to end that: 'sluice"
                 + " switchover "
                 + i.name()
-                + " --back', or 'sluice undrain director' for all instances");
+                + " --back', or 'sluice undrain director' for all instances; after 'drain machine',"
+                + " use 'sluice undrain machine' instead");
       }
     }
 

@@ -43,7 +43,8 @@ final class WaitAnswers {
       }
     }
     long cutOff = servers.stream().mapToLong(s -> s.cutOff).sum();
-    long left = cutOff + servers.stream().mapToLong(s -> s.count.connections()).sum();
+    // The connections that the deadline has ended stay in the count for a moment.
+    long left = servers.stream().mapToLong(s -> Math.max(s.cutOff, s.count.connections())).sum();
     long idle = servers.stream().mapToLong(s -> s.count.idle()).sum();
     if (left > 0) {
       waitingFor.add(

@@ -67,7 +67,7 @@ record Comparison(List<Difference> differences, Set<Kind> gains) {
       all.add(new Difference(Kind.PROGRAM, text));
     }
     if (to.election().standby() != null) {
-      String remedy = ": run 'sluice undrain director' there first";
+      String remedy = ": " + to.election().undrain();
       Kind kind = to.election().standby();
       String state = kind == Kind.DRAINED ? " is drained" : " is on standby after a switchover";
       all.add(new Difference(kind, to.name() + state, remedy));

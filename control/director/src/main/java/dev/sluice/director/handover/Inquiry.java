@@ -2,6 +2,7 @@ package dev.sluice.director.handover;
 
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.handover.Difference.Kind;
+import dev.sluice.director.override.DrainedMachines;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.readiness.AddressServices;
 import dev.sluice.sync.DirectorSummary;
@@ -117,7 +118,8 @@ final class Inquiry {
                   lackingHere(group, other),
                   now.floating().of(group.names()).obstacle(),
                   Programs.down(now, group, group.among(now.instances().routers())),
-                  null), // an order that brings addresses here ends our drain
+                  null, // an order that brings addresses here ends our drain
+                  ""),
           now.revisions().own());
     }
     DirectorSummary answer = answers.apply(director);
@@ -137,7 +139,9 @@ final class Inquiry {
                 group.lackingAt(summary),
                 now.floating().of(group.names()).obstacleAt(director),
                 Programs.down(now, group, group.among(summary.routers())),
-                Situation.isDrained(director) ? standby : null),
+                Situation.isDrained(director) ? standby : null,
+                DrainedMachines.remedy(
+                    now.configuration().get(), now.sources().overrides(), director)),
         now.revisions().of(director));
   }
 

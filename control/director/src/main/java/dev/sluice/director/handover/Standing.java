@@ -41,15 +41,17 @@ record Standing(
    * @param immovable why it cannot move a floating address; null: it can
    * @param programDown a tracked program that is down there; null: none
    * @param standby {@code DRAINED} or {@code STANDBY}; null: no operator has taken it out
+   * @param undrain the remedy that ends that standby
    */
   record Election(
       List<Router> routers,
       Set<InetAddress> lacking,
       @Nullable String immovable,
       @Nullable String programDown,
-      @Nullable Kind standby) {
+      @Nullable Kind standby,
+      String undrain) {
     /** For announced addresses. */
-    static final Election NONE = new Election(List.of(), Set.of(), null, null, null);
+    static final Election NONE = new Election(List.of(), Set.of(), null, null, null, "");
   }
 
   boolean isLocal() {

@@ -47,15 +47,22 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
         }
         String fate =
             ConnectionFate.join(now.fate(now.servicesOf(group.addresses())).text(false), staying);
-        yield go(Direction.LEAVE, new Plan.Followers(List.of(), false), group, fate, dryRun);
+        yield go(Direction.LEAVE, new Plan.Followers(List.of(), false), group, fate, dryRun, null);
       }
-      case SuccessorChoice.Successor(Peer _, List<Peer> possible) -> {
+      case SuccessorChoice.Successor(Peer peer, List<Peer> possible) -> {
         Objections found =
             MoveRule.SWITCHOVER.objections(
                 possible.stream().map(to -> inquiry.compare(null, to, group)));
         var preparation =
             new Plan.Followers(possible.stream().map(Peer::address).toList(), !order.force());
-        Verdict go = go(Direction.LEAVE, preparation, group, found.after(staying), dryRun);
+        Verdict go =
+            go(
+                Direction.LEAVE,
+                preparation,
+                group,
+                found.after(staying),
+                dryRun,
+                Addresses.text(peer.address()));
         yield found.decide(null, order.force(), reason -> refused(group, reason), go);
       }
     };
@@ -85,7 +92,13 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
     }
     Objections found = inquiry.onReturn(group);
     Verdict go =
-        go(Direction.COME_BACK, now.forReturn(order.force()), group, found.after(null), dryRun);
+        go(
+            Direction.COME_BACK,
+            now.forReturn(order.force()),
+            group,
+            found.after(null),
+            dryRun,
+            null);
     return found.decide(
         now.obstacleToReturn(), order.force(), reason -> refused(group, reason), go);
   }
@@ -95,9 +108,11 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
       Plan.Preparation preparation,
       Group group,
       @Nullable String fate,
-      boolean dryRun) {
+      boolean dryRun,
+      @Nullable String successor) {
     return dryRun
-        ? new Verdict.End(new Order.Switched(group.answer(MoveResult.POSSIBLE, null).with(fate)))
+        ? new Verdict.End(
+            new Order.Switched(group.answer(MoveResult.POSSIBLE, null).with(fate).to(successor)))
         : new Verdict.Go(Plan.of(direction, preparation, group, fate));
   }
 

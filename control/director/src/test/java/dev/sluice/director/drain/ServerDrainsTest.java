@@ -242,7 +242,10 @@ class ServerDrainsTest {
             5L,
             ServiceChange.Then.RESET,
             null));
-    director.pass(7_000);
+    for (int i = 0; i < 70; i++) {
+      director.pass(100);
+      assertThat(drained(director).connections()).as("it is counted once").isLessThan(2);
+    }
     assertThat(drained(director).futile()).isTrue();
     assertThat(drained(director).waitingFor())
         .containsExactly("1 connection is left at the deadline");

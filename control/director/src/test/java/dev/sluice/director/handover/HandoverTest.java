@@ -48,6 +48,12 @@ class HandoverTest {
   }
 
   @Test
+  void aDryRunNamesTheSuccessor() {
+    var order = new Order.Switchover(new SwitchoverOrder("web", null, false, false), true);
+    assertThat(((Order.Switched) pair.order(order)).answer().successor()).isEqualTo("192.0.2.2");
+  }
+
+  @Test
   void nothingMovesBeforeTheSuccessorHoldsItsResets() {
     pair.fromB = s -> new DirectorSummary(s.name(), false, false, s.routers());
     SwitchoverAnswer answer = switchOver(false, false);

@@ -120,6 +120,7 @@ public sealed interface Symptom {
    * @param mac the other machine's hardware address, as text
    * @param host the other machine's own address, if known: a real server's, if it is one
    * @param server whether that is a real server
+   * @param director whether that server is also a director of the cluster
    */
   record AddressTaken(
       InetAddress vip,
@@ -127,8 +128,25 @@ public sealed interface Symptom {
       String device,
       String mac,
       @Nullable InetAddress host,
-      boolean server)
+      boolean server,
+      boolean director)
       implements Symptom {
+
+    /** A claim of a machine that is not known to be a director. */
+    public AddressTaken(
+        InetAddress vip,
+        int prefixLength,
+        String device,
+        String mac,
+        @Nullable InetAddress host,
+        boolean server) {
+      this(vip, prefixLength, device, mac, host, server, false);
+    }
+
+    /** The same claim, of a server that is also a director. */
+    public AddressTaken byDirector() {
+      return new AddressTaken(vip, prefixLength, device, mac, host, server, true);
+    }
 
     @Override
     public Object subject() {

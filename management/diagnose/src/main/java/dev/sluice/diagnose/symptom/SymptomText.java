@@ -302,7 +302,17 @@ public final class SymptomText {
         ipv6 ? "ip -6 neigh | grep " + s.mac() : "arping -D -c 2 -I " + s.device() + " " + vip;
     String likely;
     String remedy;
-    if (host != null && s.server()) {
+    if (s.director()) {
+      likely =
+          "the director "
+              + who
+              + " has the address, too: its daemon has died and the address has not expired yet,"
+              + " or it is MASTER as well, or its arp_ignore is 0";
+      remedy =
+          "on "
+              + who
+              + ": start sluice if it does not run; otherwise 'sluice doctor' there names the cause";
+    } else if (host != null && s.server()) {
       likely =
           "the real server "
               + who

@@ -139,7 +139,7 @@ public final class ServiceWatch {
     for (Symptom.AddressTaken taken : seen.taken()) {
       Set<String> owners = view.instancesOf(taken.vip());
       if (taken.server() || owners.isEmpty()) {
-        others.add(taken);
+        others.add(taken.server() && isDirector(taken.host()) ? taken.byDirector() : taken);
       } else if (view.floating().stream()
           .noneMatch(one -> one.address().equals(Addresses.text(taken.vip())))) {
         // A former master keeps a floating address. Two masters show at the provider.
@@ -148,6 +148,11 @@ public final class ServiceWatch {
     }
     claims = Map.copyOf(ofInstances);
     signs.around(new LinkProbe.Answer(seen.routers(), seen.returning(), others));
+  }
+
+  private boolean isDirector(@Nullable InetAddress host) {
+    var cluster = view.configuration().cluster();
+    return host != null && cluster != null && cluster.entryOf(host, null).isPresent();
   }
 
   /** Handles an event of VRRP: other routers may have our addresses. */

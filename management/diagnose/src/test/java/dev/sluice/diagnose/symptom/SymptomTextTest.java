@@ -256,6 +256,15 @@ class SymptomTextTest {
     }
   }
 
+  @Test
+  void aDirectorWithTheVipIsNotPreparedLikeARealServer() {
+    var claim =
+        new Symptom.AddressTaken(
+            ip("192.0.2.1"), 24, "eth0", "02:00:00:00:00:07", ip("10.0.0.11"), true);
+    Explanation e = explain(claim.byDirector(), NetworkContext.UNKNOWN);
+    assertThat(e.remedy()).contains("on 10.0.0.11: start sluice").doesNotContain("realserver");
+  }
+
   /** A dead program refuses at the virtual address just as one that listens elsewhere. */
   @Test
   void aRefusalAloneDoesNotShowThatTheServiceRuns() {

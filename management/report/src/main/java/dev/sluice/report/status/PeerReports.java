@@ -76,6 +76,8 @@ public final class PeerReports {
               "write 'peer ADDRESS' into the block, for each of the others"));
     }
     var states = new PeerStates(snapshot.peers(), view);
+    // Without services there are no connections that a takeover could keep.
+    boolean forwards = !view.all().isEmpty() || !view.byHand().isEmpty();
     for (SyncSnapshot.Peer p : snapshot.peers()) {
       Diagnosis unfit = states.unfitness(p);
       if (unfit != null) {
@@ -83,12 +85,10 @@ public final class PeerReports {
             ProblemCode.BACKUP_UNFIT.of(
                 Subject.peer(p.address(), p.name()), unfit.prefixed(PREFIX)));
       }
-      if (p.tried()
-          && (p.taking().stage() == SyncSnapshot.Stage.APART
-              || p.giving().stage() == SyncSnapshot.Stage.APART)) {
-        all.add(apart(p, states, snapshot.port()));
+      if (isApart(p)) {
+        all.add(apart(p, states, snapshot.port(), forwards));
       }
-      all.addAll(shortfalls(p));
+      all.addAll(shortfalls(p, forwards));
       all.addAll(missingRecords(p, snapshot));
     }
     NameLookup names = view.names();
@@ -96,7 +96,13 @@ public final class PeerReports {
     return all;
   }
 
-  private static List<Problem> shortfalls(SyncSnapshot.Peer p) {
+  private static boolean isApart(SyncSnapshot.Peer p) {
+    return p.tried()
+        && (p.taking().stage() == SyncSnapshot.Stage.APART
+            || p.giving().stage() == SyncSnapshot.Stage.APART);
+  }
+
+  private static List<Problem> shortfalls(SyncSnapshot.Peer p, boolean forwards) {
     List<Problem> all = new ArrayList<>();
     Subject subject = Subject.peer(p.address(), p.name());
     if (p.giving().withoutRoom() > 0 || p.taking().withoutRoom() > 0) {
@@ -112,11 +118,14 @@ public final class PeerReports {
               : "this director has evicted connections from its full table, which would break if %s failed";
       all.add(ProblemCode.SYNC_NO_ROOM.of(subject, PREFIX + text.formatted(p.label())));
     }
-    if (p.giving().lagging() || p.taking().lagging()) {
+    // A peer that does not answer is not slow, and has its own problem.
+    if (!isApart(p) && (p.giving().lagging() || p.taking().lagging())) {
       String text =
-          p.giving().lagging()
-              ? "%s is more than %d s behind: the newest connections would break if this director failed"
-              : "the connections of %s arrive more than %d s late: the newest would break if it failed";
+          !forwards
+              ? "the exchange with %s is more than %d s behind"
+              : p.giving().lagging()
+                  ? "%s is more than %d s behind: the newest connections would break if this director failed"
+                  : "the connections of %s arrive more than %d s late: the newest would break if it failed";
       all.add(
           ProblemCode.SYNC_LAGGING.of(
               subject, PREFIX + text.formatted(p.label(), SyncSnapshot.LAG_LIMIT.toSeconds())));
@@ -171,7 +180,7 @@ public final class PeerReports {
             Subject.peer(p.address(), p.name()), PREFIX + why.fact() + cost, why.remedy()));
   }
 
-  private static Problem apart(SyncSnapshot.Peer p, PeerStates states, int port) {
+  private static Problem apart(SyncSnapshot.Peer p, PeerStates states, int port, boolean forwards) {
     Subject subject = Subject.peer(p.address(), p.name());
     String peer = Addresses.text(p.address());
     String firewall =
@@ -186,18 +195,20 @@ public final class PeerReports {
       return ProblemCode.PEER_NOT_IN_SYNC.of(
           subject,
           PREFIX
-              + "connections from here are not known at "
-              + peer
-              + ", and would break if this director failed",
+              + (forwards
+                  ? "connections from here are not known at "
+                      + peer
+                      + ", and would break if this director failed"
+                  : peer + " does not receive this director's state"),
           "see why by 'sluice get peers' there");
     }
     boolean refused = p.absence() != null && p.absence().refused();
     return ProblemCode.PEER_NOT_IN_SYNC.of(
         subject,
         PREFIX
-            + "connections of "
-            + peer
-            + " are not in sync here, and would break if it failed: "
+            + (forwards
+                ? "connections of " + peer + " are not in sync here, and would break if it failed: "
+                : "the state of " + peer + " is not known here: ")
             + (!refused && states.advertises(p) ? "its VRRP adverts arrive, but " : "")
             + p.taking().reason(),
         refused

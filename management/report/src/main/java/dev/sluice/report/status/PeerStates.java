@@ -6,6 +6,7 @@ import dev.sluice.api.status.SyncState;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.cluster.Routers;
+import dev.sluice.director.override.DrainedMachines;
 import dev.sluice.director.peer.PeerProblems;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
@@ -182,7 +183,8 @@ final class PeerStates {
     return backsUp && summary.standing() != null && summary.standing().drained()
         ? new Diagnosis(
             peer.label() + " is drained or on standby, so it may not be ready to take over",
-            "run 'sluice undrain director' there when the work on it is done")
+            "when the work on it is done, "
+                + DrainedMachines.remedy(view.configuration(), view.overrides(), peer))
         : null;
   }
 }

@@ -7,6 +7,8 @@ import static dev.sluice.director.testing.Blocks.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.override.DrainedMachine;
+import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.ProblemGroup;
@@ -18,6 +20,7 @@ import dev.sluice.api.status.SyncState;
 import dev.sluice.api.status.WayState;
 import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.director.override.DrainedMachines;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Order;
 import dev.sluice.director.testing.Blocks;
@@ -131,6 +134,40 @@ class PeerReportsTest {
   private void drainBackup(boolean back) {
     var _ = pair.b.order(new Order.DrainDirector(new DirectorOrder(back, true, false, false)));
     pair.pass(20_000);
+  }
+
+  @Test
+  void aSilentPeerIsNotSlowAndBreaksNoConnectionsWithoutServices() {
+    var floating = new TestPair(instance(150), instance(100));
+    var apart = TestDirector.peer(SyncSnapshot.Stage.APART, null);
+    var late =
+        new SyncSnapshot.Way(
+            SyncSnapshot.Stage.IN_STEP, "", 0, null, null, true, 0, SyncSnapshot.Gap.NONE);
+    var silent = new SyncSnapshot.Peer(apart.address(), true, apart.taking(), late, 0, 0, null);
+    var snapshot = new SyncSnapshot(4000, null, List.of(silent), Map.of());
+    assertThat(PeerReports.problems(snapshot, List.of(), floating.a.view()))
+        .map(Problem::sentence)
+        .singleElement()
+        .asString()
+        .contains("is not known here")
+        .doesNotContain("break", "CPU");
+  }
+
+  @Test
+  void theRemedyForADrainedMachineNamesIt() {
+    String cluster = "cluster {\n key /k\n director lb1 192.0.2.1\n director lb2 192.0.2.2\n}\n";
+    var server = new RealKey(Blocks.ip("192.0.2.2"), 80);
+    var director = TestDirector.of(cluster + service("192.0.2.10", "", Blocks.ONE, server));
+    var view = director.view();
+    var peer = TestDirector.peer(SyncSnapshot.Stage.IN_STEP, null);
+    assertThat(DrainedMachines.remedy(view.configuration(), view.overrides(), peer))
+        .contains("undrain director");
+    var _ = director.change(ServiceChange.of(ServiceChange.Operation.DRAIN, null, "192.0.2.2"));
+    director.pass(2_000);
+    assertThat(DrainedMachines.remedy(view.configuration(), view.overrides(), peer))
+        .contains("'sluice undrain machine' on lb2", "if it is off");
+    assertThat(Objects.requireNonNull(view.drain(WEB, server)).machine())
+        .isEqualTo(new DrainedMachine("lb2", false));
   }
 
   @Test
