@@ -66,6 +66,7 @@ final class Effects {
     return switch (effect) {
       case Effect.ApplyTable e -> {
         Input applied = to.plane.apply(e.table());
+        to.vrrp.stranded().onTable(e.table());
         if (!to.choice.isIpvs()) {
           to.connectionLog.onTable();
         }

@@ -5,6 +5,7 @@ import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.TcpSockets;
 import dev.sluice.linux.state.Checksum;
 import dev.sluice.linux.state.StateFile;
 import java.net.Inet4Address;
@@ -27,6 +28,9 @@ public final class LoopbackVips {
   private static final System.Logger LOG = System.getLogger(LoopbackVips.class.getName());
   private static final int LOOPBACK = 1;
   private static final String TITLE = "sluice loopback 1";
+
+  /** Limits the time for which the resets keep the core thread busy. */
+  private static final long RESET_TIMEOUT_NANOS = 500_000_000L;
 
   /** The values that hide the loopback's addresses; the first one is set if none of them is. */
   private static final Map<String, List<String>> HIDING =
@@ -110,6 +114,10 @@ public final class LoopbackVips {
     }
     for (InetAddress vip : List.copyOf(added)) {
       if (!vips.contains(vip)) {
+        if (netlink.addresses().stream()
+            .noneMatch(a -> a.ifindex() != LOOPBACK && a.address().equals(vip))) {
+          resetConnections(vip);
+        }
         if (netlink.deleteAddress(onLoopback(vip))) {
           log("removed {0} from lo: this director is no longer a real server of it", vip);
         }
@@ -121,6 +129,31 @@ public final class LoopbackVips {
         formerSettings.forEach(LoopbackVips::restore);
       }
       formerSettings.clear();
+    }
+  }
+
+  /** Without the address they could send nothing more, and their clients would wait in vain. */
+  private static void resetConnections(InetAddress vip) {
+    long deadline = System.nanoTime() + RESET_TIMEOUT_NANOS;
+    try (TcpSockets sockets = TcpSockets.open()) {
+      long reset =
+          sockets.connections(local -> local.getAddress().equals(vip)).stream()
+              .takeWhile(_ -> System.nanoTime() - deadline < 0)
+              .filter(sockets::reset)
+              .count();
+      if (reset > 0) {
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "TCP connections to {0} cannot continue without that address on lo: {1} reset",
+            Addresses.text(vip),
+            reset);
+      }
+    } catch (SyscallException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "the TCP connections to {0} cannot be reset, and will hang: {1}",
+          Addresses.text(vip),
+          e.getMessage());
     }
   }
 

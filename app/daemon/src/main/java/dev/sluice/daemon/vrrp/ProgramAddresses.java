@@ -52,7 +52,8 @@ record ProgramAddresses(
         .collect(Collectors.toSet());
   }
 
-  private static Set<VirtualServer.Key> servicesOf(Configuration file) {
+  /** The keys of the virtual servers of a file. */
+  static Set<VirtualServer.Key> servicesOf(Configuration file) {
     return Stream.concat(
             file.virtualServers().stream().map(VirtualServer::key),
             file.selectedServices().stream()
@@ -75,6 +76,11 @@ record ProgramAddresses(
    * servers, the next master forwards such a connection back to this machine.
    */
   boolean isForwarded(InetSocketAddress local) {
+    return isAt(services, local);
+  }
+
+  /** Whether one of these virtual servers has this address and TCP port. */
+  static boolean isAt(Set<VirtualServer.Key> services, InetSocketAddress local) {
     return Stream.of(local.getPort(), 0)
         .map(port -> new VirtualServer.Key(local.getAddress(), port, Protocol.TCP))
         .anyMatch(services::contains);

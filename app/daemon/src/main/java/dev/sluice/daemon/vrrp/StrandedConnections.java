@@ -5,6 +5,7 @@ import dev.sluice.linux.Addresses;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.TcpSockets;
 import dev.sluice.linux.netlink.TcpSockets.Connection;
+import dev.sluice.lvs.ServiceTable;
 import dev.sluice.vrrp.ConnectionReset;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -22,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Counts and resets the TCP connections that end on this machine at the VIP of a tracked program.
@@ -49,6 +51,7 @@ public final class StrandedConnections implements ConnectionReset {
   /** What the resets have found since the last {@link #count}. */
   private final Map<InetAddress, Long> lastBroken = new ConcurrentHashMap<>();
 
+  private final PredatingConnections predating = new PredatingConnections(thread);
   private volatile ProgramAddresses addresses = ProgramAddresses.NONE;
 
   /**
@@ -68,6 +71,7 @@ public final class StrandedConnections implements ConnectionReset {
     ProgramAddresses next = addresses.next(file);
     // A thread that VRRP started would inherit its real-time priority.
     boolean first = !next.all().isEmpty() && thread.prestartCoreThread();
+    predating.configure(addresses, file);
     addresses = next;
     if (first) {
       // This also loads the classes and the kernel's module before a failover needs them.
@@ -80,6 +84,11 @@ public final class StrandedConnections implements ConnectionReset {
         }
       });
     }
+  }
+
+  /** Takes the table that the plane has just got. */
+  public void onTable(ServiceTable table) {
+    predating.onTable(table);
   }
 
   /** The VIPs of those of these instances that track a program. */
@@ -113,7 +122,7 @@ public final class StrandedConnections implements ConnectionReset {
 
   @Override
   public boolean appliesTo(InetAddress address) {
-    return addresses.all().contains(address);
+    return addresses.all().contains(address) || predating.mayBeAt(address);
   }
 
   @Override
@@ -129,6 +138,7 @@ public final class StrandedConnections implements ConnectionReset {
       } catch (SyscallException e) {
         warnings.accept(instance, "the connections to " + text(vips) + " hang: " + e.getMessage());
       } finally {
+        predating.forget(vips);
         done.complete(null);
       }
     });
@@ -167,11 +177,16 @@ public final class StrandedConnections implements ConnectionReset {
   private List<Connection> find(TcpSockets sockets, Set<InetAddress> vips) {
     ProgramAddresses now = addresses;
     Set<InetAddress> leaving = new HashSet<>(vips);
+    leaving.retainAll(now.all());
     if (now.hasMarkedService()) {
       leaving.removeAll(loopbackAddresses());
     }
-    return sockets.connections(
-        local -> leaving.contains(local.getAddress()) && !now.isForwarded(local));
+    List<Connection> unforwarded =
+        sockets.connections(
+            local -> leaving.contains(local.getAddress()) && !now.isForwarded(local));
+    return Stream.concat(unforwarded.stream(), predating.find(sockets, vips).stream())
+        .distinct()
+        .toList();
   }
 
   /** A director that is a real server for direct routing has the VIP there. */

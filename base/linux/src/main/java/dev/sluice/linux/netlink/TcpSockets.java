@@ -10,6 +10,7 @@ import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
@@ -81,6 +82,17 @@ public final class TcpSockets implements AutoCloseable {
     /** This machine's address; an IPv4 address also where an IPv6 socket has accepted it. */
     public InetAddress localAddress() {
       return localAddress;
+    }
+
+    /** The id contains the socket's cookie, so a later connection of the same ports differs. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+      return other instanceof Connection that && Arrays.equals(id, that.id);
+    }
+
+    @Override
+    public int hashCode() {
+      return Arrays.hashCode(id);
     }
   }
 
