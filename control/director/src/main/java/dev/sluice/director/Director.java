@@ -156,6 +156,7 @@ public final class Director {
         parts.peers().on(peers, now);
         parts.drains().hear(parts.peers().all());
         parts.instances().hear(parts.peers().ofElection());
+        parts.services().on(peers);
         parts.waits().peersChanged();
         parts.servers().peersChanged();
         parts.otherSites().hear(parts.peers().all());

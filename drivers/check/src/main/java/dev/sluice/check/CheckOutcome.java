@@ -92,6 +92,11 @@ public record CheckOutcome(
     return failure == Failure.REFUSED;
   }
 
+  /** Whether it failed without a connection, and without a refusal from the machine. */
+  public boolean unanswered() {
+    return !passed && connectNanos < 0 && failure == Failure.OTHER;
+  }
+
   /** Whether it failed because nothing came over an established connection. */
   boolean silent() {
     return failure == Failure.SILENT;

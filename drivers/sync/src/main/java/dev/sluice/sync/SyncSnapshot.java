@@ -167,6 +167,14 @@ public record SyncSnapshot(
       this(address, tried, taking, giving, unknown, homeless, summary, null);
     }
 
+    /** Whether its machine does not answer at all, unlike one whose daemon is only stopped. */
+    public boolean isSilent() {
+      return absence != null
+          && !absence.refused()
+          && !absence.itself()
+          && !taking.reason().startsWith(Absence.PORT_CLOSED);
+    }
+
     /** The name by which it calls itself, or did last; null: it never did. */
     public @Nullable String name() {
       return summary != null ? summary.name() : absence == null ? null : absence.name();
@@ -204,5 +212,8 @@ public record SyncSnapshot(
       @Nullable String site,
       Instant since,
       boolean refused,
-      boolean itself) {}
+      boolean itself) {
+    /** How the reason begins if the machine answers, but no daemon listens. */
+    public static final String PORT_CLOSED = "nothing listens at its TCP port ";
+  }
 }

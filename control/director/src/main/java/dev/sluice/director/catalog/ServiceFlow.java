@@ -114,6 +114,7 @@ public final class ServiceFlow {
     if (checks.counts(checked)) {
       checks.logFailure(checked);
       checks.onFailureOfLast(checked);
+      unusable.onCheck(checked, verdicts.returnedNanos());
       catalog.pools().on(checked, verdicts.returnedNanos());
     }
   }
@@ -177,6 +178,11 @@ public final class ServiceFlow {
   /** Takes the state of a BFD session, for {@code BFD_CHECK}. */
   public void on(Input.BfdSession session) {
     unusable.on(session);
+  }
+
+  /** Takes the state of the other directors, which may be real servers. */
+  public void on(Input.Peers heard) {
+    unusable.onPeers(heard.peers());
   }
 
   /** A service's servers whose BFD session is down, with the reason. */

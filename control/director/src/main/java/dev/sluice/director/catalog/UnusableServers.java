@@ -1,5 +1,6 @@
 package dev.sluice.director.catalog;
 
+import dev.sluice.check.CheckResult;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.port.Effect;
@@ -8,7 +9,9 @@ import dev.sluice.director.port.Outbox;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.pool.PoolStatus;
 import dev.sluice.lvs.pool.ServicePool;
+import dev.sluice.sync.SyncSnapshot.Peer;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -17,13 +20,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Finds the servers that get no clients whatever their checks say: by BFD, and by the plane. */
+/**
+ * Finds the servers that get no clients whatever their checks say: by BFD, by the plane, and on
+ * directors that are booting.
+ */
 final class UnusableServers {
   private final ServiceSources sources;
   private final ServiceCatalog catalog;
   private final PlaneLoader loader;
   private final Outbox out;
   private final BfdChecks sessions = new BfdChecks();
+  private final BootingDirectors booting = new BootingDirectors();
 
   /** The pools that are to be judged. */
   private final Set<VirtualServer.Key> due = new LinkedHashSet<>();
@@ -60,6 +67,28 @@ final class UnusableServers {
 
   void on(Input.BfdSession session) {
     allDue |= sessions.session(session.name(), session.up(), session.evidence());
+  }
+
+  void onPeers(List<Peer> peers) {
+    allDue |= booting.onPeers(peers);
+  }
+
+  /** To be called before the pool has the result, which would otherwise report the server up. */
+  void onCheck(CheckResult result, long returnedNanos) {
+    if (!booting.onCheck(result, returnedNanos)) {
+      return;
+    }
+    for (ServicePool pool : List.copyOf(catalog.all())) {
+      Map<RealKey, Diagnosis> servers = booting.unprepared(pool.config());
+      if (!servers.isEmpty()) {
+        for (PoolStatus.Real real : pool.status().reals()) {
+          if (real.unusable() != null) {
+            servers.put(real.key(), real.unusable());
+          }
+        }
+        catalog.pools().unusable(pool, servers, result.atNanos());
+      }
+    }
   }
 
   void reconcile(long now) {
@@ -101,7 +130,8 @@ final class UnusableServers {
     for (VirtualServer.Key key : asked) {
       ServicePool pool = catalog.pool(key);
       if (pool != null) {
-        Map<RealKey, Diagnosis> servers = sessions.lost(pool.config());
+        Map<RealKey, Diagnosis> servers = booting.unprepared(pool.config());
+        servers.putAll(sessions.lost(pool.config()));
         servers.putAll(found.getOrDefault(key, Map.of()));
         catalog.pools().unusable(pool, servers, now);
       }

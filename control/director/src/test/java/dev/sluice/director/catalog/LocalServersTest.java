@@ -17,9 +17,16 @@ import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.testing.TestDirector;
+import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Force;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.sync.SyncSnapshot.Absence;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import dev.sluice.sync.SyncSnapshot.Stage;
+import dev.sluice.sync.SyncSnapshot.Way;
 import dev.sluice.vrrp.VrrpState;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,6 +37,8 @@ class LocalServersTest {
   private static final String PAIR =
       "cluster {\n director lb1 192.0.2.21\n director lb2 192.0.2.22\n}\n"
           + instance("web", 51, "", "192.0.2.10");
+
+  private static final String STOPPED = "nothing listens at its TCP port 8849";
 
   private final TestDirector director = new TestDirector();
 
@@ -87,6 +96,61 @@ class LocalServersTest {
     director.opensPlane = false;
     configure(PAIR + service());
     assertThat(onLoopback()).containsExactly(VIP);
+  }
+
+  @Test
+  void aMachineThatReturnsGetsNoClientsBeforeItsDaemonHasStarted() {
+    configure(PAIR + service());
+    director.hear(absentPeer("it does not answer at TCP port 8849"));
+    timeOutPeersCheck();
+    director.hear(absentPeer(STOPPED));
+    director.check(true, TWO);
+    assertThat(withClients()).containsExactly(ONE);
+
+    var way = new Way(Stage.IN_STEP, "", 0, Duration.ZERO);
+    director.hear(new Peer(TWO.address(), true, way, way, 0, 0, null));
+    assertThat(withClients()).containsExactlyInAnyOrder(ONE, TWO);
+  }
+
+  @Test
+  void aMachineWhoseDaemonIsOnlyStoppedGoesOnServing() {
+    configure(PAIR + service());
+    director.hear(absentPeer(STOPPED));
+    director.check(true, TWO);
+    assertThat(withClients()).containsExactlyInAnyOrder(ONE, TWO);
+
+    timeOutPeersCheck();
+    director.check(true, TWO);
+    assertThat(withClients()).as("after an overload").containsExactlyInAnyOrder(ONE, TWO);
+  }
+
+  @Test
+  void aBlockedSyncPortDoesNotKeepARestartedProxyOut() {
+    configure(PAIR + service());
+    director.hear(absentPeer("it does not answer at TCP port 8849"));
+    director.check(false, TWO);
+    director.check(true, TWO);
+    assertThat(withClients()).containsExactlyInAnyOrder(ONE, TWO);
+  }
+
+  private static Peer absentPeer(String reason) {
+    var way = new Way(Stage.APART, reason, 0, null);
+    var absence = new Absence("lb2", null, TestDirector.START, false, false);
+    return new Peer(TWO.address(), true, way, way, 0, 0, null, absence);
+  }
+
+  private void timeOutPeersCheck() {
+    director.pass(6_000);
+    director.timeOut(TWO);
+    assertThat(withClients()).containsExactly(ONE);
+    director.pass(6_000);
+  }
+
+  private List<RealKey> withClients() {
+    return director.last(Effect.ApplyTable.class).table().services().getFirst().reals().stream()
+        .filter(real -> real.weight() > 0)
+        .map(ServiceTable.Real::key)
+        .toList();
   }
 
   @Test

@@ -210,6 +210,29 @@ public final class TestDirector {
             .toArray(Input[]::new));
   }
 
+  /** The checks of this server go down, because it does not answer. */
+  public void timeOut(RealKey server) {
+    var outcome = new CheckOutcome(false, null, "no connection within 2 s", -1, -1, 0);
+    for (CheckTarget t : last(Effect.RunChecks.class).targets()) {
+      if (server.equals(new RealKey(t.id().address(), t.id().port()))) {
+        give(
+            new Input.Checked(
+                new CheckResult(
+                    t.id(),
+                    t.checker(),
+                    CheckPhase.DOWN,
+                    true,
+                    false,
+                    true,
+                    null,
+                    0,
+                    outcome,
+                    nanos,
+                    nanos)));
+      }
+    }
+  }
+
   /** The verdict of a check. */
   public static Input result(CheckTarget target, boolean up, long atNanos) {
     return new Input.Checked(

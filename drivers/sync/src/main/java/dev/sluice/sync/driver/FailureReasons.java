@@ -2,6 +2,7 @@ package dev.sluice.sync.driver;
 
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.TlsError;
+import dev.sluice.sync.SyncSnapshot.Absence;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -29,9 +30,7 @@ final class FailureReasons {
     return switch (e) {
       case SocketTimeoutException _ -> "it does not answer at TCP port " + port;
       case ConnectException _ when String.valueOf(e.getMessage()).contains("refused") ->
-          "nothing listens at its TCP port "
-              + port
-              + ": does sluice run there, with connection_sync?";
+          Absence.PORT_CLOSED + port + ": does sluice run there, with connection_sync?";
       case NoRouteToHostException _ ->
           "there is no route to it, or a firewall rejects TCP port " + port;
       default -> "it cannot be reached: " + e.getMessage();
