@@ -220,7 +220,7 @@ public final class TrafficMeter {
         Math.clamp(
             TimeUnit.NANOSECONDS.toSeconds(tried.nanos()), 1, TrafficReport.MAX_HISTORY_SECONDS);
     ClientCounts counts = recent(scope.service(), span);
-    // The last failures outlast the last successes in the history, so old ones alone prove nothing.
+    // Failures stay in the history longer than earlier successes, so old ones prove nothing.
     return counts.served() >= notCompleted(counts)
         || notCompleted(recent(scope.service(), FAILING_SECONDS)) == 0;
   }
