@@ -13,11 +13,13 @@ import dev.sluice.config.diff.ConfigurationChanges;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Warns when a service loses its clients after a reload or an {@code apply} on this director. Only
@@ -32,6 +34,9 @@ public final class LossWatch {
 
   private static final int WARNING_SECONDS = 600;
 
+  /** The counts show a change of the plane's table up to this long afterwards. */
+  private static final int DELAY_SECONDS = 2;
+
   private final Meter meter;
 
   /** The services that had clients before the latest change, while that change is recent. */
@@ -39,6 +44,16 @@ public final class LossWatch {
 
   private final Map<String, Warning> warnings = new LinkedHashMap<>();
   private int changes;
+  private @Nullable Change lastChange;
+  private long lastChangeSecond;
+
+  /**
+   * The first and last second of the latest change that was undone. An operator may repeat it at
+   * once, and its failures must not pass for the usual ones then.
+   */
+  private long undoneFrom;
+
+  private long undoneUntil = -1;
 
   /** The clients of this director. */
   public interface Meter {
@@ -98,6 +113,14 @@ public final class LossWatch {
    */
   public void onChange(Change change, List<ServiceImpact> impacts) {
     changes++;
+    if (lastChange != null && undoes(change, lastChange)) {
+      undoneFrom = lastChangeSecond;
+      undoneUntil = meter.seconds() + DELAY_SECONDS;
+      lastChange = null;
+    } else {
+      lastChange = change;
+    }
+    lastChangeSecond = meter.seconds();
     watched.clear();
     Map<Integer, Boolean> undone = new HashMap<>();
     warnings
@@ -122,8 +145,15 @@ public final class LossWatch {
 
   private void watch(ServiceImpact impact, Change change) {
     List<ClientCounts> history = meter.history(impact.service(), TrafficReport.MAX_HISTORY_SECONDS);
+    List<ClientCounts> usual = new ArrayList<>();
     // The newest second may already show the effect of the change.
-    var baseline = new ClientBaseline(history.subList(0, Math.max(0, history.size() - 1)));
+    for (int i = 0; i < history.size() - 1; i++) {
+      long second = meter.seconds() - history.size() + 1 + i;
+      if (second < undoneFrom || second > undoneUntil) {
+        usual.add(history.get(i));
+      }
+    }
+    var baseline = new ClientBaseline(usual);
     if (baseline.hadClients()) {
       watched.put(
           impact.service(), new Watched(impact, baseline, change, changes, meter.seconds()));
@@ -136,6 +166,9 @@ public final class LossWatch {
 
   /** Judges the services again; once a second. */
   public void tick() {
+    if (meter.seconds() - lastChangeSecond > TrafficReport.MAX_HISTORY_SECONDS / 2) {
+      lastChange = null; // too little of the history would be from before it
+    }
     watched.values().removeIf(service -> age(service) > WATCH_SECONDS || hasSurvived(service));
     warnings.values().removeIf(w -> age(w.service()) > WARNING_SECONDS || hasRecovered(w));
     watched.forEach((id, service) -> {

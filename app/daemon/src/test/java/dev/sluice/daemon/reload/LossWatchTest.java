@@ -215,4 +215,17 @@ class LossWatchTest {
     pass(30, DENIED);
     assertThat(watch.problems()).isEmpty();
   }
+
+  @Test
+  void aChangeThatIsRepeatedRightAfterItsRollbackIsReported() {
+    change(DENY, false);
+    pass(4, DENIED);
+    change(FILE, false);
+    pass(1, DENIED);
+    pass(1, SERVED);
+    change(DENY, true);
+    pass(2, SERVED);
+    pass(20, DENIED);
+    assertThat(watch.problems()).hasSize(1);
+  }
 }
