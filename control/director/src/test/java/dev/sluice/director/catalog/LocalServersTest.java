@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
@@ -161,9 +162,15 @@ class LocalServersTest {
     assertThat(onLoopback()).isEmpty();
     assertThat(director.warnings(ProblemCode.LOCAL_SERVER_UNPREPARED)).as("by hand").isEmpty();
 
+    HostAddresses withVip = director.addresses;
     director.addresses = new HostAddresses(Set.of(ONE.address()), Set.of(ONE.address()), Set.of());
     director.give(new Input.NetworkChanged());
-    assertThat(director.warnings(ProblemCode.LOCAL_SERVER_UNPREPARED)).hasSize(1);
+    var problem =
+        ProblemLifecycle.raised(ProblemCode.LOCAL_SERVER_UNPREPARED, director.view()::problems);
+
+    director.addresses = withVip;
+    director.give(new Input.NetworkChanged());
+    problem.assertEnded();
   }
 
   @Test
