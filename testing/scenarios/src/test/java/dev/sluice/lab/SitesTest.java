@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Sites that take over for each other, with a file for each site, as client, routers and name
- * servers see it: docs/reference/sites.md.
+ * servers see it: docs/how-to/sites.md.
  */
 @Tag("netns")
 @Tag("xdp")

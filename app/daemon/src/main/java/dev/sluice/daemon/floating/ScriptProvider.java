@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 
-/** {@code provider command}; docs/reference/floating-addresses.md has the script's contract. */
+/** {@code provider command}; docs/how-to/floating-addresses.md has the script's contract. */
 final class ScriptProvider implements ProviderClient {
   /** EX_TEMPFAIL of sysexits.h. */
   private static final int TRY_AGAIN = 75;

@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Which rollouts a director's files have (docs/reference/revisions.md). A number alone could not
+ * Which rollouts a director's files have (docs/reference/apply-all.md). A number alone could not
  * tell a director that is behind from two that were changed during a split.
  *
  * @param number counts the rollouts, for people; 0: none is known
