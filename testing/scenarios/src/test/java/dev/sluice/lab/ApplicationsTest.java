@@ -352,8 +352,10 @@ class ApplicationsTest {
     SyncKey.writeTo(key);
     String page =
         Files.readString(Requirements.repository().resolve("docs/how-to/applications.md"));
+    // The recipes below the table are for other networks.
+    String recipes = page.substring(0, page.indexOf("\n## What clients notice"));
     return Pattern.compile("(?ms)^```conf\\n(.*?)^```$")
-        .matcher(page)
+        .matcher(recipes)
         .results()
         .map(block -> block.group(1))
         .collect(Collectors.joining("", PAIR.replace("KEY", key.toString()), ""));

@@ -432,9 +432,8 @@ class KubernetesTest {
   @Test
   @Tag("rest")
   void theApiServersHaveAnAddressAsTheManualPrintsIt() {
-    Director director =
-        Director.of(cluster.control(), Requirements.sluice(), printed("kubernetes-api.md", "conf"))
-            .start();
+    String file = printed("applications.md", "\n## Kubernetes", "conf");
+    Director director = Director.of(cluster.control(), Requirements.sluice(), file).start();
     director.awaitMaster("api", "192.0.2.99");
     director.awaitReal("192.0.2.5", "up");
     director.awaitReal("192.0.2.6", "down");
@@ -559,9 +558,15 @@ class KubernetesTest {
 
   /** The first block of a language on a page of the manual. */
   static String printed(String page, String language) {
+    return printed(page, "", language);
+  }
+
+  /** The first block of a language below a heading of a page. */
+  private static String printed(String page, String heading, String language) {
     try {
-      String text =
+      String whole =
           Files.readString(Requirements.repository().resolve("docs/how-to").resolve(page));
+      String text = whole.substring(whole.indexOf(heading));
       int start = text.indexOf('\n', text.indexOf("```" + language)) + 1;
       return text.substring(start, text.indexOf("```", start));
     } catch (IOException e) {

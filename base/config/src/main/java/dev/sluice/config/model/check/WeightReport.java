@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a server says of itself, through an agent or a header. As in HAProxy, the three parts are
  * independent, and each is null until the server has named it. See
- * docs/reference/agents.md#answers.
+ * docs/how-to/health-checks.md#answers.
  */
 public record WeightReport(@Nullable Weight weight, @Nullable Mode mode, @Nullable Boolean down) {
   /** The server has said nothing. */
