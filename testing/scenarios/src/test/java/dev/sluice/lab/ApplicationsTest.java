@@ -357,7 +357,8 @@ class ApplicationsTest {
     return Pattern.compile("(?ms)^```conf\\n(.*?)^```$")
         .matcher(recipes)
         .results()
-        .map(block -> block.group(1))
+        // These servers have no VIP on their loopback. The page says that all run with full NAT.
+        .map(block -> block.group(1).replace("lb_kind DR", "lb_kind FNAT"))
         .collect(Collectors.joining("", PAIR.replace("KEY", key.toString()), ""));
   }
 

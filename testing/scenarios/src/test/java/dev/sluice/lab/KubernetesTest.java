@@ -432,7 +432,9 @@ class KubernetesTest {
   @Test
   @Tag("rest")
   void theApiServersHaveAnAddressAsTheManualPrintsIt() {
-    String file = printed("applications.md", "\n## Kubernetes", "conf");
+    String file =
+        printed("applications.md", "\n## Kubernetes", "conf")
+            .replace("/etc/sluice/sync.key", cluster.folder().resolve("sync.key").toString());
     Director director = Director.of(cluster.control(), Requirements.sluice(), file).start();
     director.awaitMaster("api", "192.0.2.99");
     director.awaitReal("192.0.2.5", "up");
