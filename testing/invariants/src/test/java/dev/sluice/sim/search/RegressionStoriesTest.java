@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.sim.cluster.Physics;
 import dev.sluice.sim.invariant.Findings;
 import dev.sluice.sim.invariant.Findings.Landmark;
+import dev.sluice.sim.search.Stories.Delays;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
@@ -267,20 +268,50 @@ class RegressionStoriesTest {
         .anyMatch(line -> line.contains("a answers: refused: this director has no service"));
   }
 
-  /** These races need the delays of their seeds. */
   @Test
   void aMasterThatYieldsDoesNotCallItsBusyServerDrained() {
-    var _ = Stories.told(RandomStories.of(10_028_605));
+    Stories.assertHolds(
+        Layout.of(
+            VRRP,
+            2,
+            CONNECTION_SYNC,
+            Option.CROSSED,
+            FAST_FAILOVER,
+            UNICAST,
+            FAST_ADVERTS,
+            Option.RETRIES,
+            Option.SHORT_DRAIN_IDLE),
+        new Delays(10_028_605, 2000, 20, 1991, 0),
+        Fault.of(Kind.ADVERTS_FILTERED, A, 7.941, 12.575),
+        Fault.of(Kind.DRAIN_SERVER, A, 1, 8.442, 24.691),
+        Fault.of(Kind.SERVER_DIES, A, 1, 23.903, 26.789));
   }
 
   @Test
   void aDirectorThatIsElectedDuringItsDrainTestsItsSuccessor() {
-    var _ = Stories.told(RandomStories.of(10_041_906));
+    Stories.assertHolds(
+        Layout.of(VRRP, 2, CONNECTION_SYNC, Option.FLOATING_ADDRESS, Option.NAT),
+        new Delays(10_041_906, 2000, 20, 194, 0),
+        Fault.of(Kind.SWITCHOVER, A, Fault.FORCED, 8.026, 10.03),
+        Fault.of(Kind.DRAIN, B, 10.262, Double.POSITIVE_INFINITY),
+        Fault.of(Kind.STOP, A, 12.552, 32.552),
+        Fault.of(Kind.FORWARDING_OFF, A, 12.552, 25.36));
   }
 
   @Test
   void aMasterGivesWayToTwoBackupsWithoutAPause() {
-    var _ = Stories.told(RandomStories.of(500_037_774));
+    Stories.assertHolds(
+        Layout.of(
+            VRRP,
+            3,
+            CONNECTION_SYNC,
+            Option.CROSSED,
+            Option.NOPREEMPT,
+            Option.FULL_NAT,
+            Option.ALPHA,
+            Option.QUORUM_OF_TWO),
+        new Delays(500_037_774, 2000, 1, 528, 0),
+        Fault.of(Kind.HOOKS_REFUSED, A, 8.35, 19.556));
   }
 
   @Test
