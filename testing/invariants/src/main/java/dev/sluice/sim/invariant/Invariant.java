@@ -5,9 +5,12 @@ public enum Invariant {
   CLIENTS("no client fails or stalls, except in the window of a fault that makes it unavoidable"),
   SERVERS(
       "a server gets new clients if it is healthy and no order takes it out, and none otherwise"),
+  RECHECK(
+      "a director that was cut off uses its servers again without waiting for a round of checks"),
   REDISPATCH(
       "only failing servers are paused, at most half, and one that dies alone costs no new connection"),
   HANDOVER("a planned handover goes only to a director that can serve the connections"),
+  DIRECTOR_DRAIN("the drain of a director that announces succeeds only when its clients have left"),
   READINESS("no director preempts a living master, or begins to announce, before it is ready"),
   RECOVERY("once the faults have stopped, each address is served and the cluster comes to rest"),
   SENDERS("only a director that serves a connection, or hands it over, sends it to its peers"),

@@ -48,6 +48,11 @@ public final class Judge {
     world.watch(serverOrders);
     this.servers = new ServerInvariant(world, handicaps, abilities, serverOrders, findings);
     world.watch(servers);
+    if (world.layout().usesVrrp()) {
+      world.watch(new RecheckInvariant(world, serverOrders, findings));
+    } else {
+      world.watch(new DirectorDrainInvariant(world, orders, findings));
+    }
     var drains = new DrainInvariant(world, findings);
     var placement = new Placement(world, handicaps, abilities, orders, delivery);
     world.watch(

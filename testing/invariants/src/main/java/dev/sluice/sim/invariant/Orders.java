@@ -91,6 +91,11 @@ final class Orders extends Witness implements Watcher {
     }
   }
 
+  /** The order with this number. */
+  Given get(int number) {
+    return all.get(number);
+  }
+
   /** Routers and gateways have followed the orders that were answered before this time. */
   private long followedUntil() {
     return world.now() - AFTERMATH - story.physics().followNanos();

@@ -170,6 +170,19 @@ final class RandomFaults {
         at + draft.between(4, 12));
   }
 
+  /**
+   * A switch blocks a port, mostly the master's, until the director has a rival and takes its
+   * servers for dead. Spanning tree does that after a link has flapped.
+   */
+  void blockPort(long at) {
+    int director = draft.chance(70) ? 0 : draft.director();
+    if (draft.chance(25)) {
+      draft.put(Kind.CABLE, director, 0, at, at + draft.between(0.1, 2));
+    }
+    long lasts = layout.has(Option.RETRIES) ? draft.between(13, 20) : draft.between(4, 12);
+    draft.put(Kind.ISOLATION, director, 0, at, at + lasts);
+  }
+
   /** Operators move addresses, one after the other or at cross purposes. */
   void orders(long from) {
     long at = from;

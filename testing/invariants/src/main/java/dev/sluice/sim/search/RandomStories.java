@@ -30,7 +30,8 @@ public final class RandomStories {
     PATCH(4),
     HANDICAP(6),
     QUORUM(5),
-    RETURN(14),
+    RETURN(11),
+    BLOCKED_PORT(3),
     UPGRADE(5),
     ORDERS(6),
     SERVERS(4),
@@ -176,6 +177,7 @@ public final class RandomStories {
       case HANDICAP -> faults.lastingHandicap(at);
       case QUORUM -> faults.loseQuorum(at);
       case RETURN -> faults.comeBack(at);
+      case BLOCKED_PORT -> faults.blockPort(at);
       case UPGRADE -> faults.upgrade(at);
       case ORDERS -> faults.orders(at);
       case SERVERS -> drains.failServers(at);
@@ -198,7 +200,7 @@ public final class RandomStories {
   private Layout layout(Theme theme) {
     Layout.Kind kind =
         switch (theme) {
-          case QUORUM, SITE_BY_DNS, SPLIT -> Layout.Kind.VRRP;
+          case QUORUM, SITE_BY_DNS, SPLIT, BLOCKED_PORT -> Layout.Kind.VRRP;
           case SITES -> Layout.Kind.SITES;
           case WITHDRAWAL -> chance(65) ? Layout.Kind.ANNOUNCE : Layout.Kind.SITES;
           case KUBERNETES, PATCH -> chance(50) ? Layout.Kind.VRRP : Layout.Kind.ANNOUNCE;

@@ -3,8 +3,10 @@ package dev.sluice.sim.search;
 import static dev.sluice.sim.story.Layout.Option.CONNECTION_SYNC;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.invariant.Invariant;
+import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sim.search.Simulator.Detail;
 import dev.sluice.sim.story.Configurations;
 import dev.sluice.sim.story.Fault;
@@ -14,6 +16,7 @@ import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.stream.LongStream;
@@ -137,6 +140,43 @@ class SabotageTest {
         simulator.play(Story.of(1, PAIR, Fault.of(Kind.DISK_FULL, 1, 8, 12)), Detail.NOTHING);
 
     assertThat(result.violates(Invariant.TRUTH)).as("%s", result.violation()).isTrue();
+  }
+
+  @Test
+  void aDirectorWhoseCountersStandStillEndsItsDrainTooSoon() {
+    Simulator simulator =
+        doing((_, machine) -> {
+          // A service that is removed and added again counts from zero.
+          MemoryPlane plane = Objects.requireNonNull(machine.plane());
+          ServiceTable table = plane.table();
+          var _ = plane.apply(new ServiceTable(List.of()));
+          var _ = plane.apply(table);
+        });
+    Story story =
+        Story.of(
+            1,
+            Layout.of(Layout.Kind.ANNOUNCE, 2, CONNECTION_SYNC),
+            Fault.of(Kind.DRAIN, 0, 12, 25));
+
+    Simulator.Result result = simulator.play(story.inSlowWorld(4 * Time.SECOND), Detail.NOTHING);
+
+    assertThat(result.violates(Invariant.DIRECTOR_DRAIN)).as("%s", result.violation()).isTrue();
+  }
+
+  @Test
+  void aDirectorThatMissesTheEndOfASplitGetsItsServersBackTooLate() {
+    Simulator simulator =
+        new Simulator(world ->
+            world
+                .cluster()
+                .at(
+                    21 * Time.SECOND,
+                    () -> world.machines().getFirst().holdDirector(4 * Time.SECOND)));
+
+    Simulator.Result result =
+        simulator.play(Story.of(1, PAIR, Fault.of(Kind.ISOLATION, 0, 10, 22)), Detail.NOTHING);
+
+    assertThat(result.violates(Invariant.RECHECK)).as("%s", result.violation()).isTrue();
   }
 
   @Test

@@ -4,21 +4,16 @@ import static dev.sluice.sim.story.Layout.Option.CONNECTION_SYNC;
 import static dev.sluice.sim.story.Layout.Option.NO_RECORDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.director.port.Order;
-import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Layout.Option;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
-import dev.sluice.sim.world.Connection;
 import dev.sluice.sim.world.Loss;
 import dev.sluice.sim.world.Watcher;
-import dev.sluice.sim.world.World;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -36,31 +31,25 @@ class SlowWorldStoriesTest {
     return Layout.of(Layout.Kind.VRRP, 2, CONNECTION_SYNC, NO_RECORDS, option);
   }
 
-  private static void assertFindsNothing(
-      Layout layout, BiFunction<World, List<String>, Watcher> watcher, Fault... faults) {
-    List<String> found = new ArrayList<>();
-    var simulator = new Simulator(world -> world.watch(watcher.apply(world, found)));
+  private static void assertNoClientFails(Layout layout, Fault... faults) {
+    List<String> failed = new ArrayList<>();
+    var simulator =
+        new Simulator(world ->
+            world.watch(
+                new Watcher() {
+                  @Override
+                  public void lost(Loss loss) {
+                    if (loss.fatal() && world.now() > FROM * Time.SECOND) {
+                      failed.add("seed " + world.story().seed() + ": " + loss);
+                    }
+                  }
+                }));
     List<Fault> all = new ArrayList<>(List.of(faults));
     // The story goes on until the clients have moved, even if the directors are done earlier.
     all.add(Fault.of(Kind.DISK_FULL, 1, FROM + 6, FROM + 7));
     Story story = Story.of(1, layout).with(all);
     var _ = Stories.assertHolds(simulator, story.inSlowWorld(4_500 * Time.MILLI));
-    assertThat(found).isEmpty();
-  }
-
-  private static void assertNoClientFails(Layout layout, Fault... faults) {
-    assertFindsNothing(
-        layout,
-        (world, found) ->
-            new Watcher() {
-              @Override
-              public void lost(Loss loss) {
-                if (loss.fatal() && world.now() > FROM * Time.SECOND) {
-                  found.add("seed " + world.story().seed() + ": " + loss);
-                }
-              }
-            },
-        faults);
+    assertThat(failed).isEmpty();
   }
 
   @ParameterizedTest
@@ -83,30 +72,6 @@ class SlowWorldStoriesTest {
   @Test
   void aDirectorThatAnnouncesIsDrainedAndUndrained() {
     assertNoClientFails(ANNOUNCERS, Fault.of(Kind.DRAIN, 0, FROM, FROM + 15));
-  }
-
-  /** The operator switches the machine off when the command returns. */
-  @Test
-  void aDrainEndsOnlyAfterASecondWithoutPackets() {
-    assertFindsNothing(
-        ANNOUNCERS,
-        (world, found) ->
-            new Watcher() {
-              private long lastPacket;
-
-              @Override
-              public void forwarded(Connection connection, Machine by) {
-                lastPacket = by.index() == 0 ? world.now() : lastPacket;
-              }
-
-              @Override
-              public void answered(Machine machine, int number, Order.Outcome outcome) {
-                if (world.now() - lastPacket < 900 * Time.MILLI) {
-                  found.add("seed " + world.story().seed() + ": " + outcome);
-                }
-              }
-            },
-        Fault.of(Kind.DRAIN, 0, FROM, Double.POSITIVE_INFINITY));
   }
 
   @Test
