@@ -4,6 +4,7 @@ import dev.sluice.bench.config.ConfigBench;
 import dev.sluice.bench.load.ConnectionLogBench;
 import dev.sluice.bench.load.EnduranceBench;
 import dev.sluice.bench.load.PairBench;
+import dev.sluice.bench.load.SyncGrowthBench;
 import dev.sluice.bench.load.SyncLoadBench;
 import dev.sluice.bench.packet.CoresBench;
 import dev.sluice.bench.packet.CrowdBench;
@@ -36,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  * measurements whose names begin with {@code scale-}; without a name a few short ones run. {@code
  * --quick} runs fewer rounds, {@code --against} measures another build in turn ({@link
  * Comparison}), and {@code --launcher} runs the daemons of another build. {@code --seed}, {@code
- * --first} and {@code --count} choose the events of {@code pairwise}.
+ * --first} and {@code --count} choose the events of {@code pairwise}. {@code load-sync} runs the
+ * build of {@code --beside FILE} at the same time, and measures {@code --after SECONDS,…}.
  */
 public final class Main {
   static final int USAGE = 2;
@@ -66,6 +68,7 @@ public final class Main {
     ALL.put("load-persistent", PairBench::persistent);
     ALL.put("endurance", EnduranceBench::run);
     ALL.put("load-sync", SyncLoadBench::run);
+    ALL.put("load-growth", SyncGrowthBench::run);
     ALL.put("load-log", ConnectionLogBench::run);
     ALL.put("takeover", TakeoverBench::run);
     ALL.put("pairwise", PairwiseBench::run);
@@ -92,13 +95,22 @@ public final class Main {
     if (given != null && !Files.isExecutable(launcher)) {
       fail("--launcher " + launcher + " is not a program: name one such as /usr/bin/sluice");
     }
+    String second = option(words, "--beside", "the program that starts another build of sluice");
+    Path beside = second == null ? null : Path.of(second).toAbsolutePath();
+    if (beside != null && !Files.isExecutable(beside)) {
+      fail("--beside " + beside + " is not a program: name one such as /usr/bin/sluice");
+    }
+    List<Integer> after = seconds(words, "--after");
+    if ((beside != null || !after.isEmpty()) && (other != null || !words.contains("load-sync"))) {
+      fail("--beside and --after are options of load-sync, and do not combine with --against");
+    }
     List<String> rows = only == null ? List.of() : List.of(only.split(","));
     var piece =
         new Piece(
             number(words, "--seed", 1),
             number(words, "--first", 1),
             number(words, "--count", quick ? QUICK_EVENTS : EVENTS));
-    Run run = new Run(root, launcher, quick, System.out, piece, rows);
+    Run run = new Run(root, launcher, quick, System.out, piece, rows, beside, after);
     for (String name : (words.isEmpty() ? USUAL : words).stream().flatMap(Main::named).toList()) {
       System.out.printf("%n## %s%n%n", name);
       if (other == null) {
@@ -148,6 +160,17 @@ public final class Main {
       fail(name + " needs a number from 1 to 999999, not '" + text + "'");
     }
     return text == null ? byDefault : Integer.parseInt(text);
+  }
+
+  /** Takes an option with a list of seconds out of the words, and sorts the list. */
+  private static List<Integer> seconds(List<String> words, String name) {
+    String text = option(words, name, "seconds, with commas between them");
+    if (text != null && !text.matches("[1-9]\\d{0,4}(,[1-9]\\d{0,4})*")) {
+      fail(name + " needs seconds such as 60,600, not '" + text + "'");
+    }
+    return text == null
+        ? List.of()
+        : Stream.of(text.split(",")).map(Integer::valueOf).sorted().toList();
   }
 
   private static void fail(String why) {

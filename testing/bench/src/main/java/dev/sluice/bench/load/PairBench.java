@@ -51,7 +51,7 @@ public final class PairBench {
 
   /** Starts the first director alone; returns the milliseconds until a client is connected. */
   private static double startFirst(DaemonPair pair) {
-    pair.configureAsInReadme();
+    pair.configureAsInReadme(DaemonPair.VIP);
     var _ = EchoServer.start(pair.server, 80);
     return Run.millis(() -> {
       pair.a.start();

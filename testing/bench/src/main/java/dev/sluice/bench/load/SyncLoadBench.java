@@ -1,131 +1,144 @@
 package dev.sluice.bench.load;
 
-import dev.sluice.bench.rig.DaemonPair;
 import dev.sluice.bench.rig.Run;
-import dev.sluice.bench.rig.SyntheticClients;
-import dev.sluice.bench.rig.SyntheticClients.Kind;
-import dev.sluice.bench.rig.SyntheticClients.Load;
 import dev.sluice.bench.rig.Table;
-import dev.sluice.bench.rig.Usage;
-import dev.sluice.lab.Director;
-import dev.sluice.lab.Json;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
-import java.util.OptionalDouble;
+import java.util.stream.Stream;
 
 /**
- * The CPU time per connection and the lag of {@code connection_sync} between two real daemons: with
- * a small table, while it grows tenfold, and with the large one.
+ * The CPU time and memory of whole pairs with the README's file: without clients, and under short
+ * connections. Each rate and build has its own pair. All run at the same time, and beside HAProxy,
+ * so that the machine's changes of speed affect them alike.
  */
-public final class SyncLoadBench {
-  private static final int PER_SECOND = 50_000;
-  private static final int SHORT_PORT = 80;
-  private static final int FIRST_PORT = 81;
-  private static final int GROWTH_PORT = 82;
-  private static final int FIN_SECONDS = 2;
+public final class SyncLoadBench implements AutoCloseable {
+  private static final List<Integer> RATES = List.of(0, 1_000, 10_000);
 
-  private final DaemonPair pair;
+  /** HAProxy needs real clients and a real server, and two CPUs cannot run those at 10,000. */
+  private static final int HAPROXY_RATE = 1_000;
 
-  private SyncLoadBench(DaemonPair pair) {
-    this.pair = pair;
-  }
+  private static final List<Integer> USUAL_AFTER = List.of(60, 600);
+  private static final List<Integer> QUICK_AFTER = List.of(15);
 
-  /** CPU time in microseconds. The core thread enters the connections that a director receives. */
-  private record Cpu(double sync, double core, double all) {
-    static Cpu of(Director director) {
-      return new Cpu(
-          Usage.ofThreads(director.process(), "sluice-sync").seconds() * 1e6,
-          Usage.ofThreads(director.process(), "sluice-core").seconds() * 1e6,
-          Usage.of(director.process()).seconds() * 1e6);
-    }
+  private final Run run;
+  private final List<LoadedPair> pairs = new ArrayList<>();
+  private final List<LoadedProxy> proxies = new ArrayList<>();
+  private final Deque<Runnable> cleanUp = new ArrayDeque<>();
+
+  private SyncLoadBench(Run run) {
+    this.run = run;
   }
 
   /** Prints the figures. */
   public static void run(Run run) {
-    int entries = run.number(2_000_000, 200_000);
-    var brief = new Load(Kind.SHORT_TCP, SHORT_PORT, PER_SECOND, entries / 8, entries);
-    try (var pair = new DaemonPair(run);
-        Table table =
-            run.table(
-                "connection sync, CPU per connection",
-                "sync threads, µs",
-                "core thread, µs",
-                "whole daemon, µs",
-                "new a second",
-                "median lag, ms",
-                "longest lag, ms",
-                "entries")) {
-      pair.start(
-          "",
-          "global_defs {\n  lvs_timeouts tcpfin %d\n}\nlvs_settings {\n  connections %d\n}\n"
-                  .formatted(FIN_SECONDS, 2 * entries)
-              + DaemonPair.service(DaemonPair.LOAD_VIP, SHORT_PORT, "TCP")
-              + DaemonPair.service(DaemonPair.LOAD_VIP, FIRST_PORT, "TCP")
-              + DaemonPair.service(DaemonPair.LOAD_VIP, GROWTH_PORT, "TCP"));
-      var bench = new SyncLoadBench(pair);
-      bench.measure(
-          table,
-          "first tenth, cold",
-          new Load(Kind.OPEN_TCP, FIRST_PORT, PER_SECOND, entries / 10, entries));
-      bench.measure(table, "short ones, warming up", brief);
-      bench.measure(table, "short ones, small table", brief);
-      bench.measure(
-          table,
-          "growing tenfold",
-          new Load(Kind.OPEN_TCP, GROWTH_PORT, PER_SECOND, entries / 10 * 9L, entries));
-      bench.measure(table, "short ones, large table", brief);
+    List<Integer> rates = RATES.stream().filter(rate -> run.includes(rate.toString())).toList();
+    if (rates.isEmpty()) {
+      run.text("--only names none of the rates of load-sync, which are %s.", RATES);
+      return;
+    }
+    List<Integer> byDefault = run.quick() ? QUICK_AFTER : USUAL_AFTER;
+    List<Integer> after = run.after().isEmpty() ? byDefault : run.after();
+    Duration period = Duration.ofSeconds(after.getFirst());
+    try (var bench = new SyncLoadBench(run)) {
+      bench.start(rates);
+      long begin = System.nanoTime();
+      for (int seconds : after) {
+        Run.pass(Duration.ofSeconds(seconds).minusNanos(System.nanoTime() - begin));
+        bench.measure(Math.round(Run.millisSince(begin) / 1e3), period);
+      }
     }
   }
 
-  private void measure(Table table, String name, Load load) {
-    List<Cpu> before = pair.both().stream().map(Cpu::of).toList();
-    List<Double> lags = new ArrayList<>();
-    long begin = System.nanoTime();
-    long rate = 0;
-    try (var clients = new SyntheticClients(pair, load)) {
-      do {
-        Run.pass(Duration.ofMillis(500));
-        long opened = clients.opened();
-        if (opened < load.connections() || rate == 0) {
-          rate = Math.round(opened * 1e3 / Run.millisSince(begin));
-        }
-        lags.add(lagMillis().orElse(Run.millisSince(begin)));
-      } while (!clients.isDone());
+  private void start(List<Integer> rates) {
+    cleanUp.push(BpfTime.enable());
+    for (int rate : rates) {
+      for (Path launcher :
+          Stream.concat(Stream.ofNullable(run.beside()), Stream.of(run.launcher())).toList()) {
+        var pair = new LoadedPair(run.withLauncher(launcher), rate);
+        cleanUp.push(pair::close);
+        pairs.add(pair);
+        pair.start();
+      }
     }
-    long end = System.nanoTime();
-    pair.lab.await(
-        "the backup to catch up",
-        () -> {
-          Run.pass(Duration.ofMillis(500));
-          double waited = Run.millisSince(end);
-          return lagMillis().orElse(waited) < waited;
-        });
-    List<Cpu> after = pair.both().stream().map(Cpu::of).toList();
-    lags.sort(null);
-    Run.pass(Duration.ofSeconds(FIN_SECONDS + 1));
-    for (int i = 0; i < after.size(); i++) {
-      table.row(
-          name + (i == 0 ? ": master" : ": backup"),
-          (after.get(i).sync - before.get(i).sync) / load.connections(),
-          (after.get(i).core - before.get(i).core) / load.connections(),
-          (after.get(i).all - before.get(i).all) / load.connections(),
-          rate,
-          lags.get(lags.size() / 2),
-          lags.getLast(),
-          (long) DaemonPair.metric(pair.both().get(i), "sluice_plane_connections"));
+    pairs.forEach(LoadedPair::awaitReady);
+    if (rates.contains(HAPROXY_RATE)) {
+      var proxy = new LoadedProxy();
+      cleanUp.push(proxy::close);
+      proxies.add(proxy);
+      proxy.start(HAPROXY_RATE);
+    }
+    pairs.forEach(LoadedPair::startClients);
+  }
+
+  private void measure(long after, Duration period) {
+    List<Reading> pairsBefore = pairs.stream().map(LoadedPair::read).toList();
+    List<Reading> proxiesBefore = proxies.stream().map(LoadedProxy::read).toList();
+    Run.pass(period);
+    List<Reading> used = new ArrayList<>();
+    for (int i = 0; i < pairs.size(); i++) {
+      used.add(pairs.get(i).read().since(pairsBefore.get(i)));
+    }
+    try (Table table =
+        run.table(
+            "after %d s, for %d s".formatted(after, period.toSeconds()),
+            "new a second",
+            "master, % of a CPU",
+            "backup, %",
+            "eBPF, %",
+            "sum, %",
+            "µs per connection",
+            "resident, MB",
+            "open connections",
+            "CPU ratio",
+            "memory ratio")) {
+      for (int i = 0; i < pairs.size(); i++) {
+        LoadedPair pair = pairs.get(i);
+        // The pair of the other build precedes that of this build.
+        boolean isCompared = run.beside() != null && i % 2 == 1;
+        Reading now = used.get(i);
+        table.row(
+            pair.name(),
+            now.perSecond(),
+            now.percent(now.master()),
+            now.percent(now.backup()),
+            now.percent(now.bpf()),
+            now.totalPercent(),
+            now.connections() == 0 ? "" : now.microsPerConnection(),
+            "%.0f, %.0f".formatted(now.masterMegabytes(), now.backupMegabytes()),
+            pair.openConnections(),
+            isCompared ? now.totalPercent() / used.get(i - 1).totalPercent() : "",
+            isCompared ? now.largerMegabytes() / used.get(i - 1).largerMegabytes() : "");
+      }
+      for (int i = 0; i < proxies.size(); i++) {
+        Reading now = proxies.get(i).read().since(proxiesBefore.get(i));
+        table.row(
+            "HAProxy",
+            now.perSecond(),
+            now.totalPercent(),
+            "",
+            "",
+            now.totalPercent(),
+            now.microsPerConnection(),
+            "%.0f".formatted(now.masterMegabytes()),
+            "",
+            "",
+            "");
+      }
+    }
+    for (LoadedPair pair : pairs) {
+      if (pair.hasFailedOver()) {
+        run.text("The backup of %s has been master, which distorts its figures.", pair.name());
+      }
     }
   }
 
-  /** Empty: the link has broken. */
-  private OptionalDouble lagMillis() {
-    Json behind =
-        Json.parse(DaemonPair.get(pair.a, "/api/v1/status"))
-            .get("peers")
-            .items()
-            .getFirst()
-            .get("giving")
-            .get("behind_ms");
-    return behind.present() ? OptionalDouble.of((double) behind.number()) : OptionalDouble.empty();
+  @Override
+  public void close() {
+    pairs.forEach(LoadedPair::stopClients);
+    cleanUp.forEach(Runnable::run);
   }
 }

@@ -91,8 +91,8 @@ public final class DaemonPair extends DirectorPair implements AutoCloseable {
   }
 
   /** Writes the README's file on both, with this network's addresses. */
-  public void configureAsInReadme() {
-    configure(_ -> readmeFile(key, A, B, VIP, List.of(FIRST_SERVER, SECOND_SERVER)));
+  public void configureAsInReadme(String vip) {
+    configure(_ -> readmeFile(key, A, B, vip, List.of(FIRST_SERVER, SECOND_SERVER)));
   }
 
   /** The README's file with these addresses. */

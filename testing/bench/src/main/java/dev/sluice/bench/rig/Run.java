@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A run of {@code ./dev bench}.
@@ -18,9 +19,23 @@ import java.util.concurrent.locks.LockSupport;
  * @param out for the tables
  * @param piece the events to play, where a measurement has seeded ones
  * @param only the rows to measure, where a measurement has names for them; empty: all
+ * @param beside the launcher of another build that runs at the same time; null: none
+ * @param after the seconds of load after which to measure, ascending; empty: the default
  */
 public record Run(
-    Path root, Path launcher, boolean quick, PrintStream out, Piece piece, List<String> only) {
+    Path root,
+    Path launcher,
+    boolean quick,
+    PrintStream out,
+    Piece piece,
+    List<String> only,
+    @Nullable Path beside,
+    List<Integer> after) {
+
+  /** The same run with the daemons of another build. */
+  public Run withLauncher(Path other) {
+    return new Run(root, other, quick, out, piece, only, beside, after);
+  }
 
   /** Whether the row with this name is to be measured. */
   public boolean includes(String row) {

@@ -19,6 +19,9 @@ import java.util.concurrent.locks.LockSupport;
  * written straight into a director's switch port, so they cost little beyond the director's work.
  */
 public final class SyntheticClients implements AutoCloseable {
+  /** The addresses of the clients. */
+  public static final String NETWORK = "100.64.0.0/10";
+
   private static final int FIN = 0x01;
   private static final int SYN = 0x02;
   private static final int ACK = 0x10;
@@ -26,7 +29,7 @@ public final class SyntheticClients implements AutoCloseable {
   private static final int TRANSPORT = 34;
   private static final int LENGTH = 54;
 
-  /** 100.64.0.0/10 has room for four million clients. */
+  /** The network has room for four million clients. */
   private static final int FIRST_CLIENT = 0x64400001;
 
   private static final byte[] VIP = InetAddress.ofLiteral(DaemonPair.LOAD_VIP).getAddress();

@@ -69,7 +69,7 @@ public final class OutageBench {
     List<Double> outages = new ArrayList<>();
     for (int round = 0; round < run.number(5, 1); round++) {
       try (var pair = new DaemonPair(run)) {
-        pair.configureAsInReadme();
+        pair.configureAsInReadme(DaemonPair.VIP);
         var _ = EchoServer.start(pair.server, 80);
         pair.both().forEach(Director::start);
         pair.awaitInSync(DirectorPair.FIRST_SERVER);
