@@ -80,9 +80,6 @@ start_sluice() {
   if starts_daemon "$@"; then
     # The serial collector: least memory, one thread, which the daemon makes real-time, so that its
     # pauses stay at a few milliseconds on a busy machine where the others' reach a tenth of a second.
-    # Compilers wait ten times as long as usual: a busy daemon gets them all the same, a quiet one does
-    # without, and without their 40 MB. What they leave free in the C library's heap, the JVM gives back
-    # each minute.
     # Half of the room for new objects is for those that outlive a collection. With less of it, ten
     # thousand services at rest left 40 MB a minute to the collection that stops everything for longest.
     # That room is limited, as the usual pause grows with it.
@@ -94,7 +91,16 @@ start_sluice() {
       # A full heap is a crash. The units restart after SIGALRM, but not after the JVM's own status 3,
       # which is left for process 1 of a container: that ignores the signal.
       '-XX:OnOutOfMemoryError=kill -ALRM %p' -XX:+ExitOnOutOfMemoryError
-      -XX:CompileThresholdScaling=10 -XX:TrimNativeHeapInterval=60000
+      # A full collection returns the memory that it frees at once.
+      -XX:-ShrinkHeapInSteps -XX:MinHeapFreeRatio=20 -XX:MaxHeapFreeRatio=40
+      # Much of a daemon's work runs only a few times a second, and takes twice as long in the
+      # interpreter. So the first compiler starts after half as many calls as usual.
+      -XX:Tier3InvocationThreshold=100
+      # The optimizing compiler costs far more CPU time and memory, and waits ten times as long as usual.
+      -XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=6000
+      -XX:Tier4CompileThreshold=150000 -XX:Tier4BackEdgeThreshold=400000
+      # Once a minute, the JVM returns what the compilers have freed in the C library's heap.
+      -XX:TrimNativeHeapInterval=60000
       # The libraries for mail and D-Bus are for daemons only: they bring java.desktop and more, which a
       # command need not resolve. Plugins cannot bring modules of the JDK themselves.
       --add-modules org.eclipse.angus.mail,org.freedesktop.dbus.transport.jre,java.net.http)

@@ -18,7 +18,10 @@ public final class HeapReclaimer {
   /** The heap after reading a large configuration; that of a thousand services is smaller. */
   private static final long LARGE_START_BYTES = 40L << 20;
 
-  /** Growth of the heap that is always tolerated; new objects take up to half of it. */
+  /** Growth of the heap that is always tolerated. A start leaves about this much garbage. */
+  private static final long MIN_SLACK_BYTES = 16L << 20;
+
+  /** Growth that is tolerated where a pause takes more than a quarter of the peers' timeout. */
   private static final long SLACK_BYTES = 48L << 20;
 
   // The expected pause, on a slow processor: half a second with 100,000 checked servers.
@@ -46,7 +49,7 @@ public final class HeapReclaimer {
   private long keptBytes;
 
   /** The growth at which a collection is considered next. */
-  private long nextCheckBytes = SLACK_BYTES;
+  private long nextCheckBytes = MIN_SLACK_BYTES;
 
   private volatile Duration lastPause = Duration.ZERO;
 
@@ -110,12 +113,22 @@ public final class HeapReclaimer {
       return;
     }
     Duration pause = BASE_PAUSE.plus(PAUSE_PER_SERVER.multipliedBy(servers.getAsLong()));
-    if (growth >= riskySlackBytes
-        || pause.multipliedBy(2).compareTo(toleratedSilence(running)) <= 0) {
+    long tolerated = toleratedGrowth(pause, toleratedSilence(running));
+    if (growth >= tolerated) {
       collectNow();
     } else {
-      nextCheckBytes = Math.min(growth + SLACK_BYTES, riskySlackBytes);
+      nextCheckBytes = Math.min(growth + SLACK_BYTES, tolerated);
     }
+  }
+
+  /** The closer a pause comes to the silence that peers tolerate, the rarer it has to be. */
+  private long toleratedGrowth(Duration pause, Duration silence) {
+    if (pause.multipliedBy(4).compareTo(silence) <= 0) {
+      return MIN_SLACK_BYTES;
+    }
+    return pause.multipliedBy(2).compareTo(silence) <= 0
+        ? SLACK_BYTES
+        : Math.max(SLACK_BYTES, riskySlackBytes);
   }
 
   /** How long the last collection that this class began took; zero: none. For any thread. */
@@ -128,7 +141,7 @@ public final class HeapReclaimer {
     collect.run();
     lastPause = Duration.ofNanos(System.nanoTime() - begin);
     keptBytes = usedBytes.getAsLong();
-    nextCheckBytes = SLACK_BYTES;
+    nextCheckBytes = MIN_SLACK_BYTES;
   }
 
   /** Whether all neighbours tolerate a silence of half a second, with a wide margin. */

@@ -50,6 +50,7 @@ class HeapReclaimerTest {
 
   @ParameterizedTest
   @CsvSource({
+    "advert_int 0.2, 100, 16",
     "advert_int 1, 100000, 48",
     "@sluice fast_failover, 100, 48",
     "@sluice fast_failover, 100000, 512",
