@@ -94,6 +94,9 @@ public final class Tokens {
 
   /** Reports the tokens whose files are cut off or damaged to {@link LostState}. */
   public void verify() {
+    if (!Files.isDirectory(folder)) {
+      return; // The usual case, every two seconds: an exception would cost more than all the rest.
+    }
     try (Stream<Path> files = Files.list(folder)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
         String name = String.valueOf(file.getFileName());

@@ -46,6 +46,9 @@ final class GrowingPlane implements Plane {
   /** After a refusal. */
   private static final long PATIENCE_NANOS = 600_000_000_000L;
 
+  /** Added CPUs forward at once and only share their counters, so there is no hurry. */
+  private static final int CPU_POLL_TICKS = 30;
+
   private final Maker maker;
   private final Executor owner;
   private volatile XdpPlane plane;
@@ -63,6 +66,7 @@ final class GrowingPlane implements Plane {
   private Consumer<PlaneEvent> listener = _ -> {};
   private @Nullable NetworkWatch watch;
   private boolean loading;
+  private int ticks;
 
   /** Whether a table waits for the plane that is being loaded. */
   private volatile boolean outgrown;
@@ -180,7 +184,7 @@ final class GrowingPlane implements Plane {
             ? now
             : Growth.forConnections(now, entries, sizing.least(), sizing.most());
     sized = next.equals(now);
-    if (!next.equals(now) || plane.lacksProcessors()) {
+    if (!next.equals(now) || (++ticks % CPU_POLL_TICKS == 0 && plane.lacksProcessors())) {
       replace(next);
     }
   }
