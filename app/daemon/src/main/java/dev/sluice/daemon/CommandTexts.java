@@ -45,6 +45,12 @@ public interface CommandTexts {
      */
     IpvsTable services(@Nullable IpvsKey only, boolean templates);
 
+    /**
+     * All services in the order of ipvsadm's lists. Sorting the result of {@link #services} instead
+     * would hold all servers in memory, and lead to long pauses of the garbage collector.
+     */
+    IpvsTable sortedServices(boolean templates);
+
     /** The connections as ipvsadm has them. */
     IpvsTable connections();
   }

@@ -143,7 +143,13 @@ final class EngineAnswers implements CommandTexts.Subject {
   @Override
   public IpvsTable services(@Nullable IpvsKey only, boolean templates) {
     parts.plane.await(CoreThread.CHANGE_MILLIS);
-    return parts.ipvs.listing(only, templates);
+    return parts.ipvs.listing(only, templates, false);
+  }
+
+  @Override
+  public IpvsTable sortedServices(boolean templates) {
+    parts.plane.await(CoreThread.CHANGE_MILLIS);
+    return parts.ipvs.listing(null, templates, true);
   }
 
   @Override

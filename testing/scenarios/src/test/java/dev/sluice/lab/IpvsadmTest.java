@@ -224,9 +224,14 @@ class IpvsadmTest {
     director.configure(configuration("10.0.1.13"));
     director.reload();
     lab.await("the reload", () -> ipvsadm(host, "-Ln").out().contains("10.0.1.13:80"));
+    // The service that is created last is listed first, unless the list is unsorted.
+    expect(host, 0, "", "-A", "-t", "10.0.1.49:80", "-s", "rr");
+    assertThat(ipvsadm(host, "-Ln").out()).containsSubsequence(".49:80", ".50:80", ".51:53");
+    assertThat(ipvsadm(host, "-Ln", "--nosort").out()).containsSubsequence(".50:80", ".49:80");
     assertThat(ipvsadm(host, "-Sn").out())
         .isEqualTo(
             """
+            -A -t 10.0.1.49:80 -s rr
             -A -t 10.0.1.50:80 -s rr
             -a -t 10.0.1.50:80 -r 10.0.1.13:80 -g -w 1
             -A -u 10.0.1.51:53 -s rr

@@ -4,6 +4,7 @@ import dev.sluice.api.ipvs.IpvsChange;
 import dev.sluice.api.ipvs.IpvsKey;
 import dev.sluice.api.ipvs.IpvsOutcome;
 import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.api.ipvs.ListingOrder;
 import java.io.PrintStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,11 @@ interface IpvsAccess {
    */
   default IpvsTable services(@Nullable IpvsKey only, boolean templates) {
     return services();
+  }
+
+  /** All services in the order of ipvsadm's lists; {@code templates} as above. */
+  default IpvsTable sortedServices(boolean templates) {
+    return ListingOrder.sorted(services(null, templates));
   }
 
   /** All connections. */

@@ -7,6 +7,7 @@ import dev.sluice.api.ipvs.IpvsDaemon;
 import dev.sluice.api.ipvs.IpvsKey;
 import dev.sluice.api.ipvs.IpvsOutcome;
 import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.api.ipvs.ListingOrder;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Terminal;
 import java.io.InputStream;
@@ -114,7 +115,8 @@ public final class IpvsadmCommand {
       case IpvsCommand.Change(IpvsChange change) -> change(change);
       case IpvsCommand.List list -> list(list);
       case IpvsCommand.Save save -> {
-        SavedRules.print(table.services(), save.full(), naming(save.numeric()), terminal.out());
+        IpvsTable all = save.full() ? table.services() : table.sortedServices(false);
+        SavedRules.print(all, save.full(), naming(save.numeric()), terminal.out());
         yield ExitCode.OK;
       }
       case IpvsCommand.LocalAddresses(IpvsKey only) -> localAddresses(only);
@@ -187,7 +189,7 @@ public final class IpvsadmCommand {
       return refuse(ErrorMessages.NO_SERVICE);
     }
     var text = new StringBuilder(row("VIP:VPORT", "TOTAL", "SNAT_IP", "CONFLICTS", "CONNS"));
-    for (IpvsTable.Service s : ListingOrder.services(found)) {
+    for (IpvsTable.Service s : ListingOrder.services(found, one -> one.service().key())) {
       IpvsKey key = s.service().key();
       if (only == null || key.equals(only)) {
         List<String> seen = s.service().seen();
@@ -210,8 +212,11 @@ public final class IpvsadmCommand {
   private int list(IpvsCommand.List list) {
     switch (list.subject()) {
       case TABLE -> {
+        boolean templates = list.columns() == IpvsCommand.Columns.PERSISTENT;
         IpvsTable all =
-            table.services(list.only(), list.columns() == IpvsCommand.Columns.PERSISTENT);
+            list.sorted() && list.only() == null
+                ? table.sortedServices(templates)
+                : table.services(list.only(), templates);
         boolean known =
             list.only() == null
                 || all.services().stream().anyMatch(s -> s.service().key().equals(list.only()));

@@ -75,6 +75,11 @@ public final class IpvsadmTexts {
     }
 
     @Override
+    public IpvsTable sortedServices(boolean templates) {
+      return daemon.sortedServices(templates);
+    }
+
+    @Override
     public IpvsTable connections() {
       return daemon.connections();
     }

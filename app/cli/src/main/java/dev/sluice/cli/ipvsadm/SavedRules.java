@@ -4,6 +4,7 @@ import dev.sluice.api.ipvs.IpvsKey;
 import dev.sluice.api.ipvs.IpvsServer;
 import dev.sluice.api.ipvs.IpvsService;
 import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.api.ipvs.ListingOrder;
 import java.io.PrintStream;
 import java.util.List;
 
@@ -25,8 +26,7 @@ final class SavedRules {
   /** Prints one {@code -A} line per service, followed by its {@code -a} lines. */
   static void print(IpvsTable table, boolean full, NameLookup names, PrintStream to) {
     var saving = new SavedRules(full, names);
-    for (IpvsTable.Service service :
-        full ? table.services() : ListingOrder.services(table.services())) {
+    for (IpvsTable.Service service : table.services()) {
       saving.service(service);
       to.print(saving.out);
       saving.out.setLength(0);

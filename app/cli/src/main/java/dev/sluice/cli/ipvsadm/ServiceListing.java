@@ -7,6 +7,7 @@ import dev.sluice.api.ipvs.IpvsKey;
 import dev.sluice.api.ipvs.IpvsServer;
 import dev.sluice.api.ipvs.IpvsService;
 import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.api.ipvs.ListingOrder;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Locale;
@@ -95,7 +96,7 @@ final class ServiceListing {
     if (command.only() != null) {
       services = services.stream().filter(s -> command.only().equals(s.service().key())).toList();
     }
-    return command.sorted() ? ListingOrder.services(services) : services;
+    return services;
   }
 
   private List<IpvsTable.Server> servers(IpvsTable.Service service) {

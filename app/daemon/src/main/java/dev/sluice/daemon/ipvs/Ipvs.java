@@ -8,6 +8,7 @@ import dev.sluice.api.ipvs.IpvsOutcome;
 import dev.sluice.api.ipvs.IpvsRules;
 import dev.sluice.api.ipvs.IpvsService;
 import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.api.ipvs.ListingOrder;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.daemon.ipvs.table.KernelRules;
@@ -21,7 +22,6 @@ import dev.sluice.director.port.Input;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneException;
-import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.report.source.CoreTurns;
 import dev.sluice.report.source.IpvsSource;
@@ -35,7 +35,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -315,9 +314,13 @@ public final class Ipvs implements IpvsSource {
    * @param templates count those that lead to each server: the whole connection table is read
    */
   public IpvsTable table(@Nullable IpvsKey only, boolean templates) {
+    return table(only, templates, false);
+  }
+
+  private IpvsTable table(@Nullable IpvsKey only, boolean templates, boolean sorted) {
     Map<Listings.Place, Long> persistent = templates ? listings.templates() : Map.of();
-    return core.take(
-        () -> listings.table(only, byHand, shownTimeouts(), persistent).with(daemons.running()));
+    return core.take(() ->
+        listings.table(only, sorted, byHand, shownTimeouts(), persistent).with(daemons.running()));
   }
 
   @Override
@@ -331,19 +334,12 @@ public final class Ipvs implements IpvsSource {
   }
 
   /** What ipvsadm lists: the {@link #table}, or all that the kernel's IPVS has. */
-  public IpvsTable listing(@Nullable IpvsKey only, boolean templates) {
+  public IpvsTable listing(@Nullable IpvsKey only, boolean templates, boolean sorted) {
     if (!listsKernel()) {
-      return table(only, templates);
+      return table(only, templates, sorted);
     }
-    Set<VirtualServer.Key> configured =
-        core.take(() ->
-            services.view().given().services().stream()
-                .map(ServiceTable.Service::key)
-                .filter(services.view()::configured)
-                .collect(Collectors.toSet()));
-    try (KernelRules kernel = KernelRules.open()) {
-      return kernel.table(only, key -> !configured.contains(IpvsMapping.key(key)));
-    }
+    IpvsTable all = listings.ofKernel(only);
+    return sorted ? ListingOrder.sorted(all) : all;
   }
 
   private boolean listsKernel() {

@@ -5,7 +5,9 @@ import dev.sluice.api.ipvs.IpvsChange;
 import dev.sluice.api.ipvs.IpvsKey;
 import dev.sluice.api.ipvs.IpvsRules;
 import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.api.ipvs.ListingOrder;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.daemon.ipvs.table.KernelRules;
 import dev.sluice.director.event.ServerNames;
 import dev.sluice.director.manual.IpvsMapping;
 import dev.sluice.director.manual.ManualRuleTable;
@@ -21,6 +23,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -46,16 +49,22 @@ final class Listings {
   record Place(VirtualServer.Key service, RealKey real) {}
 
   /** A service, and what was written of it by hand; null: the configuration's. */
-  private record Entry(ServiceTable.Service service, IpvsRules.@Nullable Rule rule) {}
+  private record Entry(ServiceTable.Service service, IpvsRules.@Nullable Rule rule) {
+    IpvsKey key() {
+      return rule == null ? IpvsMapping.key(service.key()) : rule.service().key();
+    }
+  }
 
   /**
    * The services; to be asked on the core thread, and read on any other.
    *
    * @param only the only service wanted; null: all
+   * @param sorted in the order of ipvsadm's lists, not in that of their creation
    * @param persistent templates by server; empty: nobody wants to know
    */
   IpvsTable table(
       @Nullable IpvsKey only,
+      boolean sorted,
       ManualRuleTable byHand,
       IpvsChange.Timeouts timeouts,
       Map<Place, Long> persistent) {
@@ -64,11 +73,27 @@ final class Listings {
       VirtualServer.Key key = IpvsMapping.key(only);
       entries.removeIf(e -> !e.service().key().equals(key));
     }
+    // The reader sorts, not the core thread.
+    Iterable<List<Entry>> pages =
+        () -> pages(sorted ? ListingOrder.services(entries, Entry::key) : entries).iterator();
     return new IpvsTable(
         services.connectionTableSize(),
         timeouts,
-        new PagedList<>(pages(entries), page -> core.take(() -> listed(page, persistent))),
+        new PagedList<>(pages, page -> core.take(() -> listed(page, persistent))),
         List.of());
+  }
+
+  /** All that the kernel's IPVS has, or one service of it; from any thread but the core's. */
+  IpvsTable ofKernel(@Nullable IpvsKey only) {
+    Set<VirtualServer.Key> configured =
+        core.take(() ->
+            services.view().given().services().stream()
+                .map(ServiceTable.Service::key)
+                .filter(services.view()::configured)
+                .collect(Collectors.toSet()));
+    try (KernelRules kernel = KernelRules.open()) {
+      return kernel.table(only, key -> !configured.contains(IpvsMapping.key(key)));
+    }
   }
 
   private List<Entry> entries(ManualRuleTable byHand) {

@@ -1,19 +1,18 @@
-package dev.sluice.cli.ipvsadm;
+package dev.sluice.api.ipvs;
 
-import dev.sluice.api.ipvs.IpvsKey;
-import dev.sluice.api.ipvs.IpvsTable;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Function;
 
 /**
- * The order of the original's lists. It compares addresses by the sign of their difference in 32
- * bits, so 192.168.0.1 comes before 10.0.0.1. That is no total order, which the JDK's sort would
- * refuse: hence a merge sort, as the C library's.
+ * The order of ipvsadm's lists. It compares addresses by the sign of their difference in 32 bits,
+ * so 192.168.0.1 comes before 10.0.0.1. That is no total order, which the JDK's sort would refuse:
+ * hence a merge sort, as the C library's.
  */
-final class ListingOrder {
+public final class ListingOrder {
   private static final int WORDS = 4;
 
   private ListingOrder() {}
@@ -40,23 +39,37 @@ final class ListingOrder {
     }
   }
 
-  /** Services by mark (signed), family, protocol, address, port. */
-  static List<IpvsTable.Service> services(List<IpvsTable.Service> services) {
-    return sorted(
-        services.stream().map(s -> new Sortable<>(s, s.service().key().address())).toList(),
-        Comparator.<Sortable<IpvsTable.Service>>comparingInt(s -> (int) key(s).mark())
-            .thenComparing(s -> key(s).ipv6())
-            .thenComparing(s -> key(s).kind())
-            .thenComparing(Sortable::minus)
-            .thenComparingInt(s -> key(s).port()));
+  /** A service, or a placeholder for one, with its key. */
+  private record Keyed<T>(T service, IpvsKey key) {}
+
+  /** The table with its services sorted; they are all read into memory. */
+  public static IpvsTable sorted(IpvsTable table) {
+    return new IpvsTable(
+        table.size(),
+        table.timeouts(),
+        services(table.services(), s -> s.service().key()),
+        table.connections(),
+        table.daemons());
   }
 
-  private static IpvsKey key(Sortable<IpvsTable.Service> service) {
-    return service.entry.service().key();
+  /** Services by mark (signed), family, protocol, address, port. */
+  public static <T> List<T> services(List<T> services, Function<T, IpvsKey> key) {
+    List<Sortable<Keyed<T>>> all =
+        services.stream()
+            .map(s -> new Keyed<>(s, key.apply(s)))
+            .map(s -> new Sortable<>(s, s.key().address()))
+            .toList();
+    Comparator<Sortable<Keyed<T>>> order =
+        Comparator.<Sortable<Keyed<T>>>comparingInt(s -> (int) s.entry.key().mark())
+            .thenComparing(s -> s.entry.key().ipv6())
+            .thenComparing(s -> s.entry.key().kind())
+            .thenComparing(Sortable::minus)
+            .thenComparingInt(s -> s.entry.key().port());
+    return sorted(all, order).stream().map(Keyed::service).toList();
   }
 
   /** The servers of a service by address and port. */
-  static List<IpvsTable.Server> servers(IpvsTable.Service service) {
+  public static List<IpvsTable.Server> servers(IpvsTable.Service service) {
     Comparator<Sortable<IpvsTable.Server>> byAddress = Sortable::minus;
     // The original gets them from the kernel, which puts a new server in front.
     return sorted(
