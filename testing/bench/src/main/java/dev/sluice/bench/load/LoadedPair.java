@@ -30,6 +30,11 @@ final class LoadedPair implements AutoCloseable {
     this.pair = new DaemonPair(run);
   }
 
+  /** The new connections a second that the clients aim at. */
+  int rate() {
+    return rate;
+  }
+
   String name() {
     return "%s at %,d".formatted(run.launcher(), rate);
   }

@@ -21,6 +21,8 @@ public final class SyncLoadBench implements AutoCloseable {
   /** HAProxy needs real clients and a real server, and two CPUs cannot run those at 10,000. */
   private static final int HAPROXY_RATE = 1_000;
 
+  private static final double RATE_TOLERANCE = 0.05;
+
   private static final List<Integer> USUAL_AFTER = List.of(60, 600);
   private static final List<Integer> QUICK_AFTER = List.of(15);
 
@@ -129,7 +131,14 @@ public final class SyncLoadBench implements AutoCloseable {
             "");
       }
     }
-    for (LoadedPair pair : pairs) {
+    for (int i = 0; i < pairs.size(); i++) {
+      LoadedPair pair = pairs.get(i);
+      if (Math.abs(used.get(i).perSecond() - pair.rate()) > pair.rate() * RATE_TOLERANCE) {
+        run.text(
+            "The clients of %s missed their rate: stop other programs, or select fewer rates with"
+                + " --only.",
+            pair.name());
+      }
       if (pair.hasFailedOver()) {
         run.text("The backup of %s has been master, which distorts its figures.", pair.name());
       }
