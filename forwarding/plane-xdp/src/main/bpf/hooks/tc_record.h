@@ -125,24 +125,64 @@ struct record_packet {
 		};
 	};
 	struct udphdr udp;
-	struct record record;
+	union {
+		struct record record;
+		struct short_record shortened; /* followed by zeros */
+	};
 } __attribute__((aligned(8)));
 
-#define RECORD_DATAGRAM (sizeof(struct udphdr) + sizeof(struct record))
+static __always_inline int is_one_word(const struct address *a)
+{
+	return !(a->word[1] | a->word[2] | a->word[3]);
+}
+
+/* Replaces the signed record with its short form, if the recipient reads that and no field is lost. 1: it has. */
+__noinline int shorten_record(struct record_packet *d)
+{
+	struct short_record shortened;
+	struct record *r;
+
+	if (!d)
+		return 0;
+	r = &d->record;
+	if (r->channel & 1 || r->kind != RECORD_CONNECTION || r->family != FAMILY_IPV4 ||
+	    r->server_family != FAMILY_IPV4 || r->method == RECORD_FULL_NAT || r->mark ||
+	    !is_one_word(&r->vip) || !is_one_word(&r->server))
+		return 0;
+	shortened = (struct short_record){
+		.signature = r->signature,
+		.processor = r->processor,
+		.number = r->number,
+		.channel = r->channel,
+		.nanos = r->nanos,
+		.client = r->client.word[0],
+		.vip = r->vip.word[0],
+		.server = r->server.word[0],
+		.client_port = r->client_port,
+		.vip_port = r->vip_port,
+		.server_port = r->server_port,
+		.state = r->state,
+		.method = r->method,
+	};
+	__builtin_memset(r, 0, sizeof(*r));
+	d->shortened = shortened;
+	return 1;
+}
 
 /*
  * The clone of a segment may have left its checksum to the device, which then overwrites the place of TCP's. With the
  * pseudo header's sum there and a valid checksum of UDP, it writes the same value again.
  */
-__noinline int address_record(struct record_packet *d, struct recipient *to)
+__noinline int address_record(struct record_packet *d, struct recipient *to, __u32 record_bytes)
 {
-	__u64 sum = bpf_htons(RECORD_DATAGRAM) + bpf_htons(IPPROTO_UDP);
+	__u16 datagram = sizeof(d->udp) + record_bytes;
+	__u64 sum = bpf_htons(datagram) + bpf_htons(IPPROTO_UDP);
 
 	if (!d || !to)
 		return 0;
 	if (to->family == FAMILY_IPV6) {
 		d->ip6.version = 6;
-		d->ip6.payload_len = bpf_htons(RECORD_DATAGRAM);
+		d->ip6.payload_len = bpf_htons(datagram);
 		d->ip6.nexthdr = IPPROTO_UDP;
 		d->ip6.hop_limit = 64;
 		*address_of(&d->ip6.saddr) = to->source;
@@ -150,7 +190,7 @@ __noinline int address_record(struct record_packet *d, struct recipient *to)
 	} else {
 		d->ip.version = 4;
 		d->ip.ihl = 5;
-		d->ip.tot_len = bpf_htons(sizeof(d->ip) + RECORD_DATAGRAM);
+		d->ip.tot_len = bpf_htons(sizeof(d->ip) + datagram);
 		d->ip.frag_off = bpf_htons(IP_DF);
 		d->ip.ttl = 64;
 		d->ip.protocol = IPPROTO_UDP;
@@ -161,17 +201,18 @@ __noinline int address_record(struct record_packet *d, struct recipient *to)
 	sum += sum_of(&to->source) + sum_of(&to->address);
 	d->udp.source = to->port;
 	d->udp.dest = to->port;
-	d->udp.len = bpf_htons(RECORD_DATAGRAM);
+	d->udp.len = bpf_htons(datagram);
 	d->record.offloaded = ~csum_change(0xffff, sum);
-	sum += (__u32)bpf_csum_diff(0, 0, (void *)&d->udp, RECORD_DATAGRAM, 0);
+	sum += (__u32)bpf_csum_diff(0, 0, (void *)&d->udp, sizeof(d->udp) + sizeof(d->record), 0);
 	d->udp.check = csum_change(0xffff, sum) ?: 0xffff;
 	return 0;
 }
 
 /* Puts the packet in the clone's place; 0: there is no room. */
-static __always_inline int put_record(struct __sk_buff *skb, struct record_packet *d, __u32 family)
+static __always_inline int put_record(struct __sk_buff *skb, struct record_packet *d, __u32 family,
+				      __u32 record_bytes)
 {
-	__u32 bytes = family == FAMILY_IPV6 ? sizeof(*d) : sizeof(*d) - sizeof(d->nothing);
+	__u32 bytes = (family == FAMILY_IPV6 ? sizeof(d->ip6) : sizeof(d->ip)) + sizeof(d->udp) + record_bytes;
 	struct ethhdr eth = { .h_proto = bpf_htons(family == FAMILY_IPV6 ? ETH_P_IPV6 : ETH_P_IP) };
 
 	if ((skb->protocol != eth.h_proto && bpf_skb_change_proto(skb, eth.h_proto, 0)) ||
@@ -220,6 +261,7 @@ int sluice_record(struct __sk_buff *skb)
 	struct record_packet d;
 	struct recording *r;
 	struct recipient *to;
+	__u32 bytes;
 
 	if (skb->cb[CB_SEED] != (__u32)config.seed || skb->cb[CB_SEED + 1] != config.seed >> 32)
 		return TC_ACT_UNSPEC;
@@ -233,8 +275,10 @@ int sluice_record(struct __sk_buff *skb)
 		return TC_ACT_SHOT;
 	number_record(&d.record, to, CONTEXT_FIELD(skb, cb[CB_RECIPIENT]));
 	sign_record(&d.record, to);
-	address_record(&d, to);
-	if (!(to->family == FAMILY_IPV6 ? put_record(skb, &d, FAMILY_IPV6) : put_record(skb, &d, FAMILY_IPV4)))
+	bytes = shorten_record(&d) ? sizeof(d.shortened) : sizeof(d.record);
+	address_record(&d, to, bytes);
+	if (!(to->family == FAMILY_IPV6 ? put_record(skb, &d, FAMILY_IPV6, bytes)
+					: put_record(skb, &d, FAMILY_IPV4, bytes)))
 		return TC_ACT_SHOT;
 	skb->mark = 0;
 	return bpf_redirect_neigh(to->ifindex, 0, 0, 0);

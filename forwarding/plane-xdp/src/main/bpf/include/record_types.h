@@ -112,6 +112,27 @@ struct record {
 	__u32 number; /* counts the processor's records on this channel from 1; earlier releases send 0 */
 };
 
+/*
+ * A record of kind RECORD_CONNECTION with IPv4 addresses whose other fields are all 0. The signature is that of the
+ * whole record. Only a recipient with an even channel number gets these: earlier releases choose odd ones.
+ */
+struct short_record {
+	__u64 signature;
+	__u16 offloaded;
+	__u16 processor;
+	__u32 number;
+	__u64 channel;
+	__u64 nanos;
+	__u32 client;
+	__u32 vip;
+	__u32 server;
+	__u16 client_port;
+	__u16 vip_port;
+	__u16 server_port;
+	__u8 state;
+	__u8 method;
+} __attribute__((packed, aligned(4)));
+
 #define RECORD_SIGNED_WORDS ((sizeof(struct record) - __builtin_offsetof(struct record, channel)) / 8)
 
 #endif

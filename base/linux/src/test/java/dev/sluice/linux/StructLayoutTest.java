@@ -9,6 +9,7 @@ import dev.sluice.linux.netlink.Neighbour;
 import dev.sluice.linux.netlink.Rtnetlink;
 import dev.sluice.linux.netlink.RuleCodec;
 import dev.sluice.linux.process.RealTime;
+import dev.sluice.linux.socket.DatagramBatch;
 import dev.sluice.linux.socket.MessageHeader;
 import dev.sluice.linux.socket.PacketBuffer;
 import dev.sluice.linux.socket.RawIpSocket;
@@ -43,6 +44,7 @@ class StructLayoutTest {
           RawIpSocket.MREQ6,
           MessageHeader.MSGHDR,
           MessageHeader.IOVEC,
+          DatagramBatch.MMSGHDR,
           MessageHeader.CMSGHDR,
           RealTime.SCHED_PARAM,
           Accounts.PASSWD,

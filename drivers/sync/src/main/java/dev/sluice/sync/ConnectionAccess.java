@@ -26,6 +26,16 @@ public interface ConnectionAccess {
     return enter(connections);
   }
 
+  /** Enters the half-open connections of records. It should not wait for another thread. */
+  default void enterRecords(List<SharedConnection> handshakes) {
+    var _ = enter(handshakes);
+  }
+
+  /** Whether addresses are changing hands between directors. Must not block. */
+  default boolean isHandingOver() {
+    return false;
+  }
+
   /** Hands it to the plane unless that has it already. Must not block. */
   default void record(Recording recording) {}
 

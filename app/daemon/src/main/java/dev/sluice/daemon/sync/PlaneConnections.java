@@ -1,6 +1,7 @@
 package dev.sluice.daemon.sync;
 
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.daemon.loop.LoggedTask;
 import dev.sluice.director.peer.NoConnections;
 import dev.sluice.director.port.Sharing;
 import dev.sluice.lvs.Plane;
@@ -19,6 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -27,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Gives synchronisation access to the connections of the present plane. */
 final class PlaneConnections implements ConnectionAccess {
+  /** Records that may wait for the core thread: over a second's worth at the highest rate. */
+  private static final int MAX_WAITING_RECORDS = 1 << 16;
 
   private final ExecutorService core;
   private final LongSupplier clock;
@@ -34,6 +38,7 @@ final class PlaneConnections implements ConnectionAccess {
 
   private final Supplier<@Nullable Plane> plane;
   private final ConnectionStore none = new NoConnections();
+  private final AtomicInteger waitingRecords = new AtomicInteger();
   private volatile Sharing sharing = Sharing.ALL;
 
   /** What was last handed to a plane. */
@@ -76,6 +81,11 @@ final class PlaneConnections implements ConnectionAccess {
   public @Nullable ConnectionStore store() {
     ConnectionStore all = all();
     return all == null ? null : sharing.of(all);
+  }
+
+  @Override
+  public boolean isHandingOver() {
+    return sharing.changing();
   }
 
   @Override
@@ -178,6 +188,32 @@ final class PlaneConnections implements ConnectionAccess {
     } catch (ExecutionException e) {
       throw new IllegalStateException(
           "connections of another director were not entered: " + e.getCause(), e);
+    }
+  }
+
+  /** The core thread may be busy or starved, so it only gets what the plane leaves to it. */
+  @Override
+  public void enterRecords(List<SharedConnection> handshakes) {
+    ConnectionStore present = store();
+    List<SharedConnection> left = present == null ? List.of() : present.enterRecords(handshakes);
+    if (left.isEmpty() || waitingRecords.get() > MAX_WAITING_RECORDS) {
+      return;
+    }
+    long arrived = clock.getAsLong();
+    waitingRecords.addAndGet(left.size());
+    try {
+      core.execute(
+          new LoggedTask(
+              "entering records",
+              () -> {
+                waitingRecords.addAndGet(-left.size());
+                ConnectionStore store = store();
+                if (store != null) {
+                  var _ = store.enter(aged(left, clock.getAsLong() - arrived));
+                }
+              }));
+    } catch (RejectedExecutionException _) {
+      // The daemon ends.
     }
   }
 

@@ -18,8 +18,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -92,6 +94,38 @@ class PlaneConnectionsTest {
     var _ = busy.enter(PEER, List.of(to(OURS, false)));
 
     assertThat(entered).extracting(c -> ((SharedConnection) c).idle()).containsExactly(200, 200);
+  }
+
+  @Test
+  void recordsDoNotWaitForABusyCoreThread() throws Exception {
+    List<Object> direct = new ArrayList<>();
+    List<Object> onCore = new CopyOnWriteArrayList<>();
+    var store =
+        (ConnectionStore)
+            Proxy.newProxyInstance(
+                ConnectionStore.class.getClassLoader(),
+                new Class<?>[] {ConnectionStore.class},
+                (_, method, arguments) -> {
+                  List<?> given = (List<?>) arguments[0];
+                  if (method.getName().equals("enterRecords")) {
+                    direct.add(given.getFirst());
+                    return given.subList(1, given.size());
+                  }
+                  onCore.addAll(given);
+                  return new ConnectionStore.Entered(given.size(), 0, 0);
+                });
+    var access =
+        new PlaneConnections(core, () -> 0, () -> plane(store), (_, _) -> false, (_, _) -> false);
+    var otherWork = new Semaphore(0);
+    core.execute(otherWork::acquireUninterruptibly);
+
+    access.enterRecords(List.of(to(OURS, false), to(THEIRS, false)));
+    assertThat(direct).containsExactly(to(OURS, false));
+    assertThat(onCore).isEmpty();
+
+    otherWork.release();
+    core.submit(() -> {}).get();
+    assertThat(onCore).containsExactly(to(THEIRS, false));
   }
 
   @Test

@@ -41,8 +41,8 @@ public final class MessageHeader {
 
   private static final long NAME = MSGHDR.byteOffset(groupElement("msg_name"));
   private static final long NAME_LENGTH = MSGHDR.byteOffset(groupElement("msg_namelen"));
-  private static final long IOV = MSGHDR.byteOffset(groupElement("msg_iov"));
-  private static final long IOV_LENGTH = MSGHDR.byteOffset(groupElement("msg_iovlen"));
+  static final long IOV = MSGHDR.byteOffset(groupElement("msg_iov"));
+  static final long IOV_LENGTH = MSGHDR.byteOffset(groupElement("msg_iovlen"));
   private static final long CONTROL = MSGHDR.byteOffset(groupElement("msg_control"));
   private static final long CONTROL_LENGTH = MSGHDR.byteOffset(groupElement("msg_controllen"));
   private static final long FLAGS = MSGHDR.byteOffset(groupElement("msg_flags"));

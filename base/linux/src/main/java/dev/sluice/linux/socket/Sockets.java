@@ -57,6 +57,7 @@ public final class Sockets {
 
   private static final CFunction SENDMSG = Sys.bind("sendmsg");
   private static final CFunction RECVMSG = Sys.bind("recvmsg");
+  private static final CFunction RECVMMSG = Sys.bind("recvmmsg");
 
   private Sockets() {}
 
@@ -248,6 +249,13 @@ public final class Sockets {
   static int receiveMessage(int fd, MemorySegment header, int flags) {
     Sys.CallState errno = ThreadBuffers.mine().errno;
     int n = keeping(header, RECVMSG.call(errno, fd, address(header), flags));
+    return (int) errno.or(n);
+  }
+
+  /** Receives into an array of {@code struct mmsghdr}: a count or {@code -errno}; never waits. */
+  static int receiveMessages(int fd, MemorySegment headers, int count) {
+    Sys.CallState errno = ThreadBuffers.mine().errno;
+    int n = keeping(headers, RECVMMSG.call(errno, fd, address(headers), count, MSG_DONTWAIT, 0));
     return (int) errno.or(n);
   }
 

@@ -39,6 +39,15 @@ public final class UdpSocket implements AutoCloseable {
 
   /** A socket of one family, bound to nothing. */
   public static UdpSocket open(Family family) {
+    return open(family, true);
+  }
+
+  /** The same for {@link #receive(DatagramBatch)}: the kernel collects no metadata for it. */
+  public static UdpSocket openWithoutMetadata(Family family) {
+    return open(family, false);
+  }
+
+  private static UdpSocket open(Family family, boolean metadata) {
     boolean v4 = family == Family.IPV4;
     int fd =
         Sockets.open(
@@ -48,7 +57,12 @@ public final class UdpSocket implements AutoCloseable {
             "open a UDP socket");
     UdpSocket socket = new UdpSocket(fd, v4);
     try {
-      socket.askForMetadata();
+      if (!v4) {
+        socket.set(RawIpSocket.SOL_IPV6, IPV6_V6ONLY, 1, "IPV6_V6ONLY");
+      }
+      if (metadata) {
+        socket.askForMetadata();
+      }
     } catch (RuntimeException e) {
       socket.close();
       throw e;
@@ -63,7 +77,6 @@ public final class UdpSocket implements AutoCloseable {
       set(RawIpSocket.SOL_IP, PacketBuffer.IP_PKTINFO, 1, "IP_PKTINFO");
       set(RawIpSocket.SOL_IP, IP_RECVTTL, 1, "IP_RECVTTL");
     } else {
-      set(RawIpSocket.SOL_IPV6, IPV6_V6ONLY, 1, "IPV6_V6ONLY");
       set(RawIpSocket.SOL_IPV6, RawIpSocket.IPV6_RECVPKTINFO, 1, "IPV6_RECVPKTINFO");
       set(RawIpSocket.SOL_IPV6, RawIpSocket.IPV6_RECVHOPLIMIT, 1, "IPV6_RECVHOPLIMIT");
     }
@@ -174,6 +187,11 @@ public final class UdpSocket implements AutoCloseable {
       emptyNanos = System.nanoTime();
     }
     return n;
+  }
+
+  /** The waiting datagrams that fit: their number, or {@code -errno}, such as {@code -EAGAIN}. */
+  public int receive(DatagramBatch into) {
+    return into.receive(fd);
   }
 
   /**

@@ -11,6 +11,8 @@ import dev.sluice.linux.testing.TestNet;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntSupplier;
 import org.junit.jupiter.api.AfterAll;
@@ -147,6 +149,29 @@ class UdpSocketTest {
       data.set(JAVA_BYTE, 0, (byte) text);
       assertThat(out.send(data, 1, new PacketDestination(arena, to, PORT, null, 0, -1)))
           .isEqualTo(1);
+    }
+  }
+
+  @Test
+  void aBatchHasEachDatagramWithItsLength() throws Exception {
+    InetAddress receiver = InetAddress.ofLiteral("10.77.0.2");
+    try (Arena arena = Arena.ofConfined();
+        UdpSocket in = pair.inRight(() -> UdpSocket.openWithoutMetadata(Family.IPV4));
+        UdpSocket out = pair.inLeft(() -> UdpSocket.open(Family.IPV4))) {
+      assertThat(in.bind(null, PORT)).isZero();
+      var to = new PacketDestination(arena, receiver, PORT, null, 0, -1);
+      for (String text : List.of("abc", "d", "too long", "ef", "")) {
+        assertThat(out.send(arena.allocateFrom(text), text.length(), to)).isEqualTo(text.length());
+      }
+      var batch = new DatagramBatch(arena, 3, 4);
+      List<String> received = new ArrayList<>();
+      while (received.size() < 5) {
+        for (int i = 0, count = next(() -> in.receive(batch)); i < count; i++) {
+          received.add(StandardCharsets.US_ASCII.decode(batch.get(i)).toString());
+        }
+      }
+      assertThat(received).containsExactlyInAnyOrder("abc", "d", "too ", "ef", "");
+      assertThat(in.receive(batch)).isEqualTo(-Errno.EAGAIN);
     }
   }
 

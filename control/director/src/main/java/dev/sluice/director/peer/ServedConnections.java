@@ -98,4 +98,9 @@ public final class ServedConnections implements ConnectionStore {
   public Entered enter(List<SharedConnection> connections) {
     return of.enter(connections, elsewhere);
   }
+
+  @Override
+  public List<SharedConnection> enterRecords(List<SharedConnection> handshakes) {
+    return of.enterRecords(handshakes, elsewhere);
+  }
 }

@@ -25,6 +25,7 @@ final class ChangeScanner implements Runnable {
   private final Condition work = lock.newCondition();
   private final AtomicBoolean wanted = new AtomicBoolean();
   private volatile long activeAt = System.nanoTime();
+  private volatile long wokenAt = activeAt;
   private int receivers;
   private volatile boolean closed;
 
@@ -83,6 +84,7 @@ final class ChangeScanner implements Runnable {
     lock.lock();
     try {
       activeAt = System.nanoTime();
+      wokenAt = activeAt;
       work.signal();
       change.signalAll();
     } finally {
@@ -125,6 +127,11 @@ final class ChangeScanner implements Runnable {
       left = change.awaitNanos(left);
     }
     return true;
+  }
+
+  /** Whether {@link #wake} was called in the last seconds. */
+  boolean wasWokenRecently() {
+    return System.nanoTime() - wokenAt <= Timing.BEFORE_IDLING;
   }
 
   boolean isIdle() {

@@ -104,12 +104,20 @@ final class DriverContext implements LinkHost {
 
   @Override
   public void onProgress() {
-    // Each call costs the director a round, which the signs of life of an idle link are not worth.
+    // Each call costs the director a round, which costs more than a thousand connections.
     long now = nanos();
-    if (!scanner.isIdle() || now - progressAt > Timing.BEFORE_IDLING) {
+    if (isUrgent() || now - progressAt > Timing.BEFORE_IDLING) {
       progressAt = now;
       changed.run();
     }
+  }
+
+  /**
+   * Whether addresses are changing hands, or a director or a link has just changed its state. Only
+   * then does anybody wait for the next round or record.
+   */
+  boolean isUrgent() {
+    return scanner.wasWokenRecently() || access.isHandingOver();
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.sluice.sync.driver;
 
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.SourceAddress;
+import dev.sluice.lvs.connection.ConnectionRecord;
 import dev.sluice.sync.codec.Message;
 import dev.sluice.sync.machine.ReceivingLink;
 import dev.sluice.sync.machine.ReceivingLink.Step;
@@ -27,7 +28,8 @@ final class ReceiverDriver implements Runnable {
 
   final ReceivingLink receiving;
   final RecordChannel records =
-      new RecordChannel(new SecureRandom().nextLong() | 1, System.nanoTime());
+      new RecordChannel(
+          ConnectionRecord.newChannel(new SecureRandom().nextLong()), System.nanoTime());
   private final InetAddress peer;
   private final int port;
   private final DriverContext shared;

@@ -2,7 +2,8 @@ package dev.sluice.sync.driver;
 
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.loop.EventLoop;
-import dev.sluice.linux.socket.PacketBuffer;
+import dev.sluice.linux.process.RealTime;
+import dev.sluice.linux.socket.DatagramBatch;
 import dev.sluice.linux.socket.RawIpSocket.Family;
 import dev.sluice.linux.socket.UdpSocket;
 import dev.sluice.lvs.connection.ConnectionRecord;
@@ -19,6 +20,8 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,13 +32,22 @@ final class RecordListener {
   /** Enough for the records of a few seconds at ordinary rates, while this process stalls. */
   private static final int BUFFER_BYTES = 8 << 20;
 
-  /** Limit of connections that are entered at once: the core thread has other work, too. */
-  private static final int BATCH = 2_048;
+  /** Records that one system call reads, and that are entered together. */
+  private static final int BATCH = 256;
 
-  /** Under load, records are entered together so often. */
+  /** The shortest interval between turns under load. */
   private static final long PACE_NANOS = 10_000_000;
 
   private static final int TURNS_AT_ONCE = 4;
+
+  /** Anybody can send datagrams, so they must not keep a real-time thread busy all the time. */
+  private static final long MAX_TURN_NANOS = PACE_NANOS / 2;
+
+  /** The rest after a turn, unless records are urgent. A wake-up costs as much as many of them. */
+  private static final long REST_NANOS = 50_000_000;
+
+  /** The lowest real-time priority, so that VRRP and BFD come first. */
+  private static final int PRIORITY = 1;
 
   final int port;
   private final DriverContext shared;
@@ -45,7 +57,7 @@ final class RecordListener {
   private final Map<Family, UdpSocket> sockets = new EnumMap<>(Family.class);
   private volatile List<ReceiverDriver> peers = List.of();
   private volatile Map<InetAddress, RecordState> states = Map.of();
-  private @Nullable PacketBuffer buffer;
+  private @Nullable DatagramBatch datagrams;
 
   /**
    * Starts it.
@@ -76,8 +88,10 @@ final class RecordListener {
   }
 
   private void run() {
+    // On a busy machine, records would queue for seconds, and a takeover would reset their clients.
+    boolean _ = (RealTime.isSafe() && RealTime.roundRobin(PRIORITY)) || RealTime.lowestNice();
     try (Arena arena = Arena.ofConfined()) {
-      buffer = new PacketBuffer(arena, ConnectionRecord.BYTES + 1);
+      datagrams = new DatagramBatch(arena, BATCH, ConnectionRecord.BYTES + 1);
       loop.pace(TURNS_AT_ONCE, PACE_NANOS);
       loop.runSupervised();
     } finally {
@@ -122,11 +136,11 @@ final class RecordListener {
     }
     UdpSocket socket = null;
     try {
-      socket = UdpSocket.open(family);
+      socket = UdpSocket.openWithoutMetadata(family);
       socket.forceReceiveBuffer(BUFFER_BYTES);
       if (socket.bind(own, port) == 0) {
         UdpSocket bound = socket;
-        var _ = loop.watch(bound.fd(), EventLoop.READ, _ -> receive(bound));
+        var _ = loop.watch(bound.fd(), EventLoop.READ, _ -> receive());
         sockets.put(family, bound);
         return true;
       }
@@ -139,19 +153,38 @@ final class RecordListener {
     return false;
   }
 
-  private void receive(UdpSocket socket) {
-    PacketBuffer in = buffer;
-    List<SharedConnection> batch = new ArrayList<>();
-    for (int i = 0; in != null && i < BATCH && socket.receive(in) >= 0; i++) {
-      var record = ConnectionRecord.of(in.data().asByteBuffer().limit(in.length()));
+  private void receive() {
+    long began = System.nanoTime();
+    DatagramBatch in = Objects.requireNonNull(datagrams);
+    boolean entered = false;
+    boolean more;
+    do {
+      more = false;
+      for (UdpSocket socket : sockets.values()) {
+        int count = socket.receive(in);
+        entered |= enter(in, count);
+        more |= count == in.capacity();
+      }
+    } while (more && System.nanoTime() - began < MAX_TURN_NANOS);
+    if (entered && !more && !shared.isUrgent()) {
+      LockSupport.parkNanos(REST_NANOS);
+    }
+  }
+
+  /** Enters the connections of these datagrams, and returns whether there were any. */
+  private boolean enter(DatagramBatch in, int count) {
+    List<SharedConnection> accepted = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      var record = ConnectionRecord.of(in.get(i));
       SharedConnection connection = record == null ? null : accept(record);
       if (connection != null) {
-        batch.add(connection);
+        accepted.add(connection);
       }
     }
-    if (!batch.isEmpty()) {
-      var _ = shared.access.enter(batch);
+    if (!accepted.isEmpty()) {
+      shared.access.enterRecords(accepted);
     }
+    return !accepted.isEmpty();
   }
 
   private @Nullable SharedConnection accept(ConnectionRecord record) {

@@ -65,8 +65,8 @@ public final class SyncDriver implements AutoCloseable {
    *
    * @param events called on any thread; must not block
    * @param changed called on any thread after each change of what {@link #snapshot} or {@link
-   *     #unnamed} shows, which is some ten times a second for each peer; while no connection
-   *     changes, the lag is reported only every few seconds; must not block
+   *     #unnamed} shows; counters and the lag are reported only every few seconds, unless a state
+   *     has just changed or addresses are changing hands; must not block
    */
   public static SyncDriver start(
       ConnectionAccess access, Consumer<SyncEvent> events, Runnable changed) {

@@ -6,6 +6,7 @@ import dev.sluice.lvs.connection.ConnectionStore.Entered;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.lvs.connection.SharedConnection.Server;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -56,10 +57,14 @@ public final class MissingServers {
     // A link names a server by the same object again and again, which spares hashing its addresses.
     var isForeign = new IdentityHashMap<Server, Boolean>();
     Function<Server, Boolean> test = server -> foreign.test(peer, server);
-    List<SharedConnection> ours =
-        connections.stream().filter(c -> !isForeign.computeIfAbsent(c.server(), test)).toList();
+    List<SharedConnection> ours = new ArrayList<>(connections.size());
+    for (SharedConnection connection : connections) {
+      if (!isForeign.computeIfAbsent(connection.server(), test)) {
+        ours.add(connection);
+      }
+    }
     isForeign.values().removeIf(is -> is);
-    note(peer, Set.copyOf(isForeign.keySet()), nowNanos);
+    note(peer, isForeign.keySet(), nowNanos);
     Entered result = store.apply(ours);
     return new Entered(
         result.taken() + connections.size() - ours.size(),

@@ -1,6 +1,7 @@
 package dev.sluice.sync.machine;
 
 import dev.sluice.lvs.connection.ConnectionRecord;
+import dev.sluice.lvs.connection.RecordServers;
 import dev.sluice.lvs.connection.Secret;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.RecordState;
@@ -35,6 +36,7 @@ public final class RecordChannel {
   private final long id;
   private final long epoch;
   private final RecordLoss loss = new RecordLoss();
+  private final RecordServers servers = new RecordServers();
   private @Nullable Secret key;
 
   /** The following times are by the channel's clock. */
@@ -126,7 +128,7 @@ public final class RecordChannel {
       return null;
     }
     connectionAt = Math.max(connectionAt, record.nanos());
-    return record.connection((int) (Math.max(0, age) / (SECOND / 100)));
+    return record.connection((int) (Math.max(0, age) / (SECOND / 100)), servers);
   }
 
   /**

@@ -35,10 +35,12 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -484,6 +486,27 @@ class SyncDriverTest {
     until("in step", () -> two.inStep());
     assertThat(two.store.size()).isEqualTo(100);
     assertThat(events.stream().filter(SyncEvent.Warning.class::isInstance)).hasSize(1);
+  }
+
+  /** Each report costs the director a round. */
+  @Test
+  @Tag("rest")
+  void aBusyLinkReportsItsProgressOnlyEveryFewSeconds() {
+    Node one = node(ONE, 1).with(key, port, TWO);
+    Node two = node(TWO, 1).with(key, port, ONE);
+    until("in step", two::inStep);
+    var clients = new AtomicInteger();
+    until(
+        "ten rounds without a report",
+        () -> {
+          long shown = two.peer().taking().connections();
+          for (int round = 0; round < 10; round++) {
+            one.store.packet(clients.incrementAndGet(), 1);
+            until("the change", () -> two.store.size() == clients.get());
+          }
+          return two.peer().taking().connections() == shown;
+        });
+    until("a report after all", () -> two.peer().taking().connections() >= clients.get());
   }
 
   @Test

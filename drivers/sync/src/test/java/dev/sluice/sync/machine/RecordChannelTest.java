@@ -16,7 +16,9 @@ import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Random;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -128,6 +130,28 @@ class RecordChannelTest {
     channel.key(null);
     assertThat(accept(record(CONNECTION, 10), 10)).isNull();
     assertThat(ConnectionRecord.of(ByteBuffer.allocate(ConnectionRecord.BYTES - 1))).isNull();
+  }
+
+  /** The plane looks each server object up once, and a cache must not confuse two servers. */
+  @Test
+  void recordsNameTheSameServerByTheSameObject() {
+    Set<SharedConnection.Server> servers = new HashSet<>();
+    for (int value = 1; value <= 2000; value++) {
+      for (int field :
+          new int[] {
+            RecordLayout.Record.VIP,
+            RecordLayout.Record.SERVER,
+            RecordLayout.Record.VIP_PORT,
+            RecordLayout.Record.SERVER_PORT,
+            RecordLayout.Record.MARK
+          }) {
+        ByteBuffer bytes = signed(record(CONNECTION, 10).putShort(field, (short) value));
+        SharedConnection.Server first = requireNonNull(accept(bytes, 10)).server();
+        assertThat(requireNonNull(accept(bytes, 10)).server()).isSameAs(first);
+        servers.add(first);
+      }
+    }
+    assertThat(servers).hasSize(5 * 2000);
   }
 
   @Test

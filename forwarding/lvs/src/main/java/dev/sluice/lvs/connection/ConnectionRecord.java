@@ -7,6 +7,7 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.connection.RecordLayout.ShortRecord;
 import dev.sluice.lvs.connection.SharedConnection.Destination;
 import dev.sluice.lvs.connection.SharedConnection.LocalPort;
 import dev.sluice.lvs.connection.SharedConnection.Numbers;
@@ -22,8 +23,14 @@ import org.jspecify.annotations.Nullable;
  * programs (docs/development/records.md).
  */
 public final class ConnectionRecord {
-  /** The length of each one. */
+  /** The length of a whole record. */
   public static final int BYTES = RecordLayout.Record.SIZE;
+
+  /** The length of the short form, which leaves out what most IPv4 connections do not need. */
+  public static final int SHORT_BYTES = ShortRecord.SIZE;
+
+  /** The length of the array that {@link #copyServerFields} fills. */
+  static final int SERVER_WORDS = 6;
 
   private static final List<Kind> KINDS = List.of(Kind.PROBE, Kind.CONNECTION, Kind.PAUSED);
   private static final List<ForwardingMethod> METHODS =
@@ -50,9 +57,42 @@ public final class ConnectionRecord {
 
   /** A view of a datagram, which may be anybody's; null: it has another length. */
   public static @Nullable ConnectionRecord of(ByteBuffer datagram) {
-    return datagram.remaining() == BYTES
-        ? new ConnectionRecord(datagram.slice().order(LITTLE_ENDIAN))
-        : null;
+    ByteBuffer bytes = datagram.slice().order(LITTLE_ENDIAN);
+    return switch (bytes.remaining()) {
+      case BYTES -> new ConnectionRecord(bytes);
+      case SHORT_BYTES -> new ConnectionRecord(expand(bytes));
+      default -> null;
+    };
+  }
+
+  /** The whole record that {@code shorten_record} of the BPF programs has shortened. */
+  private static ByteBuffer expand(ByteBuffer from) {
+    return ByteBuffer.allocate(BYTES)
+        .order(LITTLE_ENDIAN)
+        .putLong(RecordLayout.Record.SIGNATURE, from.getLong(ShortRecord.SIGNATURE))
+        .putLong(RecordLayout.Record.CHANNEL, from.getLong(ShortRecord.CHANNEL))
+        .putLong(RecordLayout.Record.NANOS, from.getLong(ShortRecord.NANOS))
+        .putInt(RecordLayout.Record.NUMBER, from.getInt(ShortRecord.NUMBER))
+        .putInt(RecordLayout.Record.CLIENT, from.getInt(ShortRecord.CLIENT))
+        .putInt(RecordLayout.Record.VIP, from.getInt(ShortRecord.VIP))
+        .putInt(RecordLayout.Record.SERVER, from.getInt(ShortRecord.SERVER))
+        .putShort(RecordLayout.Record.PROCESSOR, from.getShort(ShortRecord.PROCESSOR))
+        .putShort(RecordLayout.Record.CLIENT_PORT, from.getShort(ShortRecord.CLIENT_PORT))
+        .putShort(RecordLayout.Record.VIP_PORT, from.getShort(ShortRecord.VIP_PORT))
+        .putShort(RecordLayout.Record.SERVER_PORT, from.getShort(ShortRecord.SERVER_PORT))
+        .put(RecordLayout.Record.STATE, from.get(ShortRecord.STATE))
+        .put(RecordLayout.Record.METHOD, from.get(ShortRecord.METHOD))
+        .put(RecordLayout.Record.KIND, (byte) RecordLayout.RECORD_CONNECTION)
+        .put(RecordLayout.Record.FAMILY, (byte) RecordLayout.FAMILY_IPV4)
+        .put(RecordLayout.Record.SERVER_FAMILY, (byte) RecordLayout.FAMILY_IPV4);
+  }
+
+  /**
+   * Makes a channel number from a random one. It is not 0, and it is even, which tells the sender
+   * that the recipient reads short records.
+   */
+  public static long newChannel(long random) {
+    return random << 2 | 2;
   }
 
   /** The number that the recipient has given its sender. */
@@ -93,7 +133,7 @@ public final class ConnectionRecord {
    *
    * @param idle as in {@link SharedConnection}
    */
-  public @Nullable SharedConnection connection(int idle) {
+  public @Nullable SharedConnection connection(int idle, RecordServers servers) {
     ConnectionState state = ConnectionState.of(unsigned(RecordLayout.Record.STATE));
     if (kind() != Kind.CONNECTION
         || unsigned(RecordLayout.Record.METHOD) >= METHODS.size()
@@ -101,21 +141,10 @@ public final class ConnectionRecord {
       return null;
     }
     boolean ipv6 = unsigned(RecordLayout.Record.FAMILY) == RecordLayout.FAMILY_IPV6;
-    ForwardingMethod method = METHODS.get(unsigned(RecordLayout.Record.METHOD));
-    long mark = Integer.toUnsignedLong(bytes.getInt(RecordLayout.Record.MARK));
-    InetAddress vip = address(RecordLayout.Record.VIP, RecordLayout.Record.FAMILY);
-    var server =
-        new Server(
-            mark == 0
-                ? new VirtualServer.Key(vip, port(RecordLayout.Record.VIP_PORT), Protocol.TCP)
-                : VirtualServer.Key.ofMark(mark, ipv6 ? 6 : 4),
-            new RealKey(
-                address(RecordLayout.Record.SERVER, RecordLayout.Record.SERVER_FAMILY),
-                port(RecordLayout.Record.SERVER_PORT)),
-            method);
+    Server server = servers.of(this);
     Destination to =
-        mark != 0 && method.translates()
-            ? new Destination(Protocol.TCP, vip, port(RecordLayout.Record.VIP_PORT))
+        server.service().mark() != 0 && server.method().translates()
+            ? new Destination(Protocol.TCP, vip(), port(RecordLayout.Record.VIP_PORT))
             : null;
     return new SharedConnection(
         server,
@@ -127,6 +156,39 @@ public final class ConnectionRecord {
         state,
         idle,
         port(RecordLayout.Record.LOCAL_PORT) == 0 ? to : localPort(to));
+  }
+
+  Server server() {
+    boolean ipv6 = unsigned(RecordLayout.Record.FAMILY) == RecordLayout.FAMILY_IPV6;
+    long mark = Integer.toUnsignedLong(bytes.getInt(RecordLayout.Record.MARK));
+    return new Server(
+        mark == 0
+            ? new VirtualServer.Key(vip(), port(RecordLayout.Record.VIP_PORT), Protocol.TCP)
+            : VirtualServer.Key.ofMark(mark, ipv6 ? 6 : 4),
+        new RealKey(
+            address(RecordLayout.Record.SERVER, RecordLayout.Record.SERVER_FAMILY),
+            port(RecordLayout.Record.SERVER_PORT)),
+        METHODS.get(unsigned(RecordLayout.Record.METHOD)));
+  }
+
+  /** Copies every field that {@link #server} reads. */
+  void copyServerFields(long[] to) {
+    to[0] = bytes.getLong(RecordLayout.Record.VIP);
+    to[1] = bytes.getLong(RecordLayout.Record.VIP + Long.BYTES);
+    to[2] = bytes.getLong(RecordLayout.Record.SERVER);
+    to[3] = bytes.getLong(RecordLayout.Record.SERVER + Long.BYTES);
+    to[4] =
+        (long) bytes.getInt(RecordLayout.Record.MARK) << 32
+            | (long) port(RecordLayout.Record.VIP_PORT) << 16
+            | port(RecordLayout.Record.SERVER_PORT);
+    to[5] =
+        (long) unsigned(RecordLayout.Record.METHOD) << 16
+            | (long) unsigned(RecordLayout.Record.FAMILY) << 8
+            | unsigned(RecordLayout.Record.SERVER_FAMILY);
+  }
+
+  private InetAddress vip() {
+    return address(RecordLayout.Record.VIP, RecordLayout.Record.FAMILY);
   }
 
   private LocalPort localPort(@Nullable Destination to) {

@@ -14,7 +14,8 @@ import java.util.Set;
  * changes here, as their own director reports them; they become changes when their packets come
  * here.
  *
- * <p>{@link #enter} belongs to the thread that owns the plane; all else to others, one at a time.
+ * <p>{@link #enter} belongs to the thread that owns the plane, and {@link #enterRecords} to a
+ * thread of its own; all else to others, one at a time.
  */
 public interface ConnectionStore {
   /**
@@ -108,6 +109,22 @@ public interface ConnectionStore {
    */
   default Entered enter(List<SharedConnection> connections, Set<VirtualServer.Key> elsewhere) {
     return enter(connections);
+  }
+
+  /**
+   * Enters half-open connections without waiting for the thread that owns the plane. One other
+   * thread may call it, at any time.
+   *
+   * @return those that need the owner, for {@link #enter}; for example, their server is not in use
+   */
+  default List<SharedConnection> enterRecords(List<SharedConnection> handshakes) {
+    return enterRecords(handshakes, Set.of());
+  }
+
+  /** The same if other directors serve these services, as in {@link #enter(List, Set)}. */
+  default List<SharedConnection> enterRecords(
+      List<SharedConnection> handshakes, Set<VirtualServer.Key> elsewhere) {
+    return handshakes;
   }
 
   /**

@@ -4,7 +4,11 @@ package dev.sluice.lvs.connection;
 /** The BPF programs' constants, and the sizes and field offsets of their structs, in bytes. */
 @SuppressWarnings("JavaLangClash")
 public final class RecordLayout {
+  public static final int FAMILY_IPV4 = 2;
   public static final int FAMILY_IPV6 = 10;
+  public static final int RECORD_PROBE = 0;
+  public static final int RECORD_CONNECTION = 1;
+  public static final int RECORD_PAUSED = 2;
 
   /** {@code struct record}. */
   public static final class Record {
@@ -41,6 +45,27 @@ public final class RecordLayout {
     public static final int NUMBER = 148; // __u32
 
     private Record() {}
+  }
+
+  /** {@code struct short_record}. */
+  public static final class ShortRecord {
+    public static final int SIZE = 52;
+    public static final int SIGNATURE = 0; // __u64
+    public static final int OFFLOADED = 8; // __u16
+    public static final int PROCESSOR = 10; // __u16
+    public static final int NUMBER = 12; // __u32
+    public static final int CHANNEL = 16; // __u64
+    public static final int NANOS = 24; // __u64
+    public static final int CLIENT = 32; // __u32
+    public static final int VIP = 36; // __u32
+    public static final int SERVER = 40; // __u32
+    public static final int CLIENT_PORT = 44; // __u16
+    public static final int VIP_PORT = 46; // __u16
+    public static final int SERVER_PORT = 48; // __u16
+    public static final int STATE = 50; // __u8
+    public static final int METHOD = 51; // __u8
+
+    private ShortRecord() {}
   }
 
   private RecordLayout() {}

@@ -403,6 +403,7 @@ public final class XdpPlane implements Plane {
     configureLike(before);
     var _ = write(desired);
     before.copied = true;
+    before.shared.leaveRecordsToOwner(true);
     migration.prepare(tables);
     boolean firstFullNat = maps.hasFullNat() && !before.maps.hasFullNat();
     return () -> {
@@ -436,6 +437,7 @@ public final class XdpPlane implements Plane {
   /** Goes on after an attempt to replace this plane has failed. */
   public void resumeSweeps() {
     copied = false;
+    shared.leaveRecordsToOwner(false);
     settings.endMigration();
     sweeper.resume();
   }
@@ -568,6 +570,9 @@ public final class XdpPlane implements Plane {
   @Override
   public void record(Recording recording) {
     recorder.set(recording);
+    if (!recording.recipients().isEmpty()) {
+      shared.loadPrograms();
+    }
   }
 
   @Override

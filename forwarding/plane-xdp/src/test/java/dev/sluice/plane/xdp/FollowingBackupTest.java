@@ -304,6 +304,19 @@ class FollowingBackupTest {
   }
 
   @Test
+  void copiesDoNotMakeTheBackupScanMoreOften() {
+    ConnectionStore copies = backup.plane.connectionStore();
+    long _ = copies.look();
+    connect(1);
+    assertThat(store.isQuiet()).isFalse();
+    pass(1);
+    assertThat(copies.isQuiet()).isTrue();
+
+    assertThat(tcp(backup, 1, Frame.FIN | Frame.ACK)).isTrue();
+    assertThat(copies.isQuiet()).as("after a packet of its own").isFalse();
+  }
+
+  @Test
   void aBackupIgnoresTheMastersServicesUntilItTakesOver() {
     ConnectionStore copies = backup.plane.connectionStore();
     long _ = copies.look(Set.of(), Set.of(Rig.WEB));

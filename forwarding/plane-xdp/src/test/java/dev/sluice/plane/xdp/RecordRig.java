@@ -8,6 +8,7 @@ import dev.sluice.linux.bpf.Clsact;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.connection.ConnectionRecord;
 import dev.sluice.lvs.connection.ConnectionRecord.Kind;
+import dev.sluice.lvs.connection.RecordServers;
 import dev.sluice.lvs.connection.Recording;
 import dev.sluice.lvs.connection.Recording.CookieKey;
 import dev.sluice.lvs.connection.Recording.Recipient;
@@ -18,12 +19,14 @@ import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.XdpDevices;
+import dev.sluice.plane.xdp.maps.Programs.Part;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /** A master that sends records over a real network, and a backup that is given them. */
@@ -34,7 +37,6 @@ final class RecordRig implements AutoCloseable {
 
   private static final int LOOPBACK = 1;
   private static final int PORT = 8849;
-  private static final long CHANNEL = 77;
   private static final int UDP = 17;
 
   final Rig master = Rig.open(Rig.options().withFullNat(true));
@@ -42,6 +44,13 @@ final class RecordRig implements AutoCloseable {
   final Hook hook;
   final Family family;
   private final ForwardNet net;
+  private final RecordServers servers = new RecordServers();
+
+  /** The recipient's channel, from the next {@link #sendTo} on. */
+  long channel = ConnectionRecord.newChannel(77);
+
+  /** The length of the IP packet of the last record of a connection. */
+  int packetBytes;
 
   /** The kind of the probe that ended the last {@link #records}. */
   Kind probe = Kind.CONNECTION;
@@ -64,6 +73,7 @@ final class RecordRig implements AutoCloseable {
     }
     sendTo(family);
     backup.plane.record(new Recording(true, List.of(), COOKIE_KEYS));
+    backup.plane.maps().programs().need(Set.of(Part.MIGRATION, Part.MIGRATION_PORTS));
     attach();
   }
 
@@ -83,7 +93,7 @@ final class RecordRig implements AutoCloseable {
   /** Has the records sent to an address of this family. */
   void sendTo(Family peers) {
     String network = peers == Family.IPV4 ? "10.2.0." : "2001:db8:2::";
-    var peer = new Recipient(Rig.ip(network + 29), Rig.ip(network + 254), PORT, CHANNEL, 0, KEY);
+    var peer = new Recipient(Rig.ip(network + 29), Rig.ip(network + 254), PORT, channel, 0, KEY);
     master.plane.record(new Recording(true, List.of(peer), COOKIE_KEYS));
   }
 
@@ -156,18 +166,21 @@ final class RecordRig implements AutoCloseable {
       if (probe != Kind.CONNECTION) {
         return found;
       }
-      found.add(requireNonNull(record.connection(0)));
+      packetBytes = ip.length;
+      found.add(requireNonNull(record.connection(0, servers)));
     }
   }
 
   /** Gives the backup the new records, and returns them. */
   List<SharedConnection> share() {
     List<SharedConnection> records = records();
-    assertThat(backup.plane.connectionStore().enter(records).taken()).isEqualTo(records.size());
+    // As the daemon does; records for servers that the backup does not use are left to its owner.
+    List<SharedConnection> left = backup.plane.connectionStore().enterRecords(records);
+    assertThat(backup.plane.connectionStore().enter(left).taken()).isEqualTo(left.size());
     return records;
   }
 
-  private static ConnectionRecord read(byte[] ip) {
+  private ConnectionRecord read(byte[] ip) {
     boolean ipv6 = ip[0] >> 4 == 6;
     int udp = ipv6 ? 40 : 20;
     int addresses = ipv6 ? 32 : 8;
@@ -180,7 +193,7 @@ final class RecordRig implements AutoCloseable {
         .isEqualTo(~Ip4.sum(ip, udp, ip.length - udp, 0) & 0xffff);
     assertThat(bytes.getShort(udp + 2)).isEqualTo((short) PORT);
     ConnectionRecord record = requireNonNull(ConnectionRecord.of(bytes.position(udp + 8)));
-    assertThat(record.channel()).isEqualTo(CHANNEL);
+    assertThat(record.channel()).isEqualTo(channel);
     assertThat(record.isSignedBy(KEY)).isTrue();
     assertThat(System.nanoTime() - record.nanos()).isBetween(0L, 60_000_000_000L);
     return record;

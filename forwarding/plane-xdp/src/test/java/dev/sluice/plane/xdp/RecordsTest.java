@@ -39,6 +39,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -152,6 +153,42 @@ class RecordsTest {
 
       byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
       assertThat(r.records()).as("of established connections").isEmpty();
+    });
+  }
+
+  @Test
+  void onlyARecordForAnUnusedServerNeedsThePlanesThread() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.DR));
+      Real kept = server(11, ForwardingMethod.DR, ClientAddress.HIDDEN);
+      r.backup.apply(table("rr", Persistence.NONE, Features.NONE, List.of(kept)));
+      byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
+      byte[] _ = r.forward(r.master, r.request(2, SYN, 0));
+      List<SharedConnection> records = r.records();
+      var store = r.backup.plane.connectionStore();
+
+      assertThat(CompletableFuture.supplyAsync(() -> store.enterRecords(records)).join())
+          .singleElement()
+          .matches(left -> !left.server().real().equals(kept.key()));
+      assertThat(r.backup.plane.connections(100))
+          .extracting(Plane.Connection::real)
+          .containsExactly(kept.key());
+    });
+  }
+
+  @Test
+  void aRecordOfIpv4IsShortUnlessItsRecipientIsAnEarlierRelease() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.DR));
+      byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
+      List<SharedConnection> current = r.records();
+      assertThat(r.packetBytes).isEqualTo(family == Family.IPV4 ? 80 : 200);
+
+      r.channel |= 1;
+      r.sendTo(family);
+      byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
+      assertThat(r.records()).hasSize(1).isEqualTo(current);
+      assertThat(r.packetBytes).isEqualTo(family == Family.IPV4 ? 180 : 200);
     });
   }
 

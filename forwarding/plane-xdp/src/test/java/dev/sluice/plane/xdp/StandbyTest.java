@@ -147,6 +147,31 @@ class StandbyTest {
   }
 
   @Test
+  void aBusyBackupSweepsUntilItsPeerCalmsDown() {
+    backup.apply(
+        new ServiceTable(
+            List.of(
+                new ServiceTable.Service(Rig.WEB, "lc", Rig.reals(1, 1)),
+                new ServiceTable.Service(STICKY, "rr", Rig.reals(1, 1)))));
+    standBy(3000);
+    pass(70);
+    long read = 0;
+    for (int second = 0; second < 20; second++) {
+      for (int repeat = 0; repeat < 5; repeat++) {
+        copy(Rig.WEB, ConnectionState.ESTABLISHED, 0, 3000);
+      }
+      read = pass(1);
+    }
+    assertThat(read).as("an index would read two sets for each copy").isLessThanOrEqualTo(SETS);
+
+    copy(Rig.WEB, ConnectionState.FIN_WAIT, 0, 1000);
+    pass(20);
+    assertThat(connections()).isEqualTo(2000);
+    copy(Rig.WEB, ConnectionState.ESTABLISHED, 5000, 1);
+    assertThat(pass(1)).isBetween(1L, 30L);
+  }
+
+  @Test
   void aPeersHandshakeExpires() {
     standBy(1);
     copy(Rig.WEB, ConnectionState.SYN_RECV, 1, 1);

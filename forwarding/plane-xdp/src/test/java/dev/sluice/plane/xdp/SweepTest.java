@@ -137,7 +137,7 @@ class SweepTest {
       assertThat(threads.getCurrentThreadAllocatedBytes() - allocated).isLessThan(40L * CLIENTS);
       assertThat(swept).isLessThan(10 * rig.plane.maps().connections.byteSize());
 
-      tick(rig, 1400, 1404);
+      tick(rig, 1400, 1409); // a table of this size is swept every nine seconds
       assertThat(rig.plane.entries()).isZero();
     }
   }

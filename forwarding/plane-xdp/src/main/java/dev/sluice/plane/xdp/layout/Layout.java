@@ -1115,6 +1115,27 @@ public final class Layout {
     private Record() {}
   }
 
+  /** {@code struct short_record}. */
+  public static final class ShortRecord {
+    public static final int SIZE = 52;
+    public static final int SIGNATURE = 0; // __u64
+    public static final int OFFLOADED = 8; // __u16
+    public static final int PROCESSOR = 10; // __u16
+    public static final int NUMBER = 12; // __u32
+    public static final int CHANNEL = 16; // __u64
+    public static final int NANOS = 24; // __u64
+    public static final int CLIENT = 32; // __u32
+    public static final int VIP = 36; // __u32
+    public static final int SERVER = 40; // __u32
+    public static final int CLIENT_PORT = 44; // __u16
+    public static final int VIP_PORT = 46; // __u16
+    public static final int SERVER_PORT = 48; // __u16
+    public static final int STATE = 50; // __u8
+    public static final int METHOD = 51; // __u8
+
+    private ShortRecord() {}
+  }
+
   /** {@code struct drops}. */
   public static final class Drops {
     public static final int SIZE = 304;

@@ -77,6 +77,36 @@ public final class ChangeFlags {
     return Arrays.equals(blockWords, NO_BLOCKS);
   }
 
+  /** Whether a way is flagged that was changed here, and not only written for another director. */
+  public boolean hasOwnChanges() {
+    MemorySegment.copy(blocks, JAVA_LONG, 0, blockWords, 0, blockWords.length);
+    for (int word = 0; word < blockWords.length; word++) {
+      for (long bits = blockWords[word]; bits != 0; bits &= bits - 1) {
+        if (hasOwnChanges(word * Long.SIZE + Long.numberOfTrailingZeros(bits))) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private boolean hasOwnChanges(int block) {
+    int words = copyWays(block);
+    long changed = 0;
+    for (int i = Layout.WayFlags.CHANGED / Long.BYTES; i < words; i += FLAG_WORDS) {
+      changed |= wayWords[i];
+    }
+    return changed != 0;
+  }
+
+  /** Copies a block's flags to {@link #wayWords}, and returns how many words they are. */
+  private int copyWays(int block) {
+    long from = (long) block * BLOCK_BYTES;
+    int words = (int) Math.min(wayWords.length, (ways.byteSize() - from) / Long.BYTES);
+    MemorySegment.copy(ways, JAVA_LONG, from, wayWords, 0, words);
+    return words;
+  }
+
   /** Clears each flag and then visits its way, so that no later change is lost. */
   public void drain(Visitor visitor) {
     if (isEmpty()) {
@@ -93,8 +123,7 @@ public final class ChangeFlags {
 
   private void drain(int block, Visitor visitor) {
     long from = (long) block * BLOCK_BYTES;
-    int words = (int) Math.min(wayWords.length, (ways.byteSize() - from) / Long.BYTES);
-    MemorySegment.copy(ways, JAVA_LONG, from, wayWords, 0, words);
+    int words = copyWays(block);
     for (int i = 0; i < words; i += FLAG_WORDS) {
       long wasChanged = wayWords[i + Layout.WayFlags.CHANGED / Long.BYTES];
       long wasCopied = wayWords[i + Layout.WayFlags.COPIED / Long.BYTES];

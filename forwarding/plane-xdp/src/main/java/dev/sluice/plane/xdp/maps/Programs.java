@@ -338,9 +338,7 @@ public final class Programs implements AutoCloseable {
     fullNat = other.fullNat;
     replay = other.replay;
     Set<Part> parts = stages();
-    if (other.isThere(Part.RECORDS)) {
-      parts.add(Part.RECORDS);
-    }
+    Stream.of(Part.RECORDS, Part.MIGRATION_PORTS).filter(other::isThere).forEach(parts::add);
     need(parts);
   }
 
@@ -398,7 +396,8 @@ public final class Programs implements AutoCloseable {
     }
   }
 
-  private boolean isThere(Part part) {
+  /** Whether a part is loaded. Any thread may ask. */
+  public boolean isThere(Part part) {
     return programs.containsKey(part.programs.getFirst());
   }
 

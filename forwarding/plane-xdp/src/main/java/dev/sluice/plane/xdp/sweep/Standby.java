@@ -22,10 +22,18 @@ final class Standby {
   /** Limits the heap; with more keys in a tick, a sweep is cheaper anyway. */
   private static final int MOST_QUEUED = 1 << 18;
 
+  /** Keys in a tick, on average, above which sweeps cost less than the index, and no memory. */
+  private static final int BUSY_KEYS = 1 << 13;
+
+  private static final int AVERAGED_TICKS = 8;
+
   private final Function<Times, ExpiryIndex> indexer;
   private final Queue<long[]> written = new ConcurrentLinkedQueue<>();
   private final AtomicInteger queued = new AtomicInteger();
   private final AtomicBoolean overflowed = new AtomicBoolean();
+  private final AtomicInteger keysInTick = new AtomicInteger();
+  private int averageKeys;
+  private boolean busy;
   private volatile boolean hasCopies;
   private volatile boolean queueing;
   private @Nullable ExpiryIndex index;
@@ -38,6 +46,7 @@ final class Standby {
   /** A peer's entries with these keys have been written to the table. */
   void copied(long[] keys) {
     hasCopies = true;
+    keysInTick.addAndGet(keys.length);
     if (queued.get() > MOST_QUEUED) {
       overflowed.set(true);
     } else if (queueing) {
@@ -46,13 +55,21 @@ final class Standby {
     }
   }
 
-  /** Begins or continues the standby if it can; returns how many bytes of the table were read. */
-  long tick(Times times) {
+  /**
+   * Begins or continues the standby if it can; returns how many bytes of the table were read.
+   *
+   * @param persistent whether there may be templates, which a sweep would prolong past the peer's
+   */
+  long tick(Times times, boolean persistent) {
     if (overflowed.getAndSet(false)) {
       interrupt();
     }
     ticksLeft = Math.max(0, ticksLeft - 1);
-    if (index == null && hasCopies && ticksLeft == 0) {
+    averageKeys += (keysInTick.getAndSet(0) - averageKeys) / AVERAGED_TICKS;
+    busy = !persistent && averageKeys > (busy ? BUSY_KEYS / 2 : BUSY_KEYS);
+    if (busy) {
+      dropIndex();
+    } else if (index == null && isOn()) {
       queueing = true; // first, for what is written while the table is read
       index = indexer.apply(times);
     }
@@ -66,7 +83,12 @@ final class Standby {
     return index == null ? 0 : index.expire(times);
   }
 
+  /** Whether the plane only holds the connections of its peers. */
   boolean isOn() {
+    return hasCopies && ticksLeft == 0;
+  }
+
+  boolean replacesSweeps() {
     return index != null;
   }
 
@@ -80,6 +102,10 @@ final class Standby {
   /** Goes back to sweeps for a few ticks, and frees the index. */
   void interrupt() {
     ticksLeft = Math.max(ticksLeft, AFTER_INTERRUPTION);
+    dropIndex();
+  }
+
+  private void dropIndex() {
     queueing = false;
     if (index != null) {
       index.close();

@@ -108,7 +108,7 @@ public final class Sweep implements AutoCloseable {
     }
     revision = settings.revision;
     long bytes = standBy(settings);
-    boolean rests = standby.isOn() || (main.entries() > 0 && rest.lasts(clock.now()));
+    boolean rests = standby.replacesSweeps() || (main.entries() > 0 && rest.lasts(clock.now()));
     boolean due = (pace.isDue(survey.connections()) && !rests) || survey.timeoutsChanged();
     boolean sweepsMain = resizer.isMoving() || (due && (main.entries() > 0 || !filter.isEmpty()));
     bytes += sweepsMain ? sweepMain(settings) : 0;
@@ -148,8 +148,9 @@ public final class Sweep implements AutoCloseable {
       standby.interrupt();
     }
     timeouts = settings.timeouts;
-    long bytes = standby.tick(times(settings, 0));
-    if (standby.isOn()) {
+    long bytes =
+        standby.tick(times(settings, 0), survey.shortestPersistence() != Integer.MAX_VALUE);
+    if (standby.replacesSweeps()) {
       // The filter fills up meanwhile, which slows SYNs down until sweeps have renewed it.
       rest.changed();
       pace.hurry();

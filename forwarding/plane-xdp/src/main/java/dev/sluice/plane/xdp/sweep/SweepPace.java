@@ -5,7 +5,7 @@ package dev.sluice.plane.xdp.sweep;
  * themselves, so a large table can wait, unless it grows.
  */
 final class SweepPace {
-  private static final int ENTRIES_PER_TICK = 1 << 17;
+  private static final int ENTRIES_PER_TICK = 1 << 15;
   private static final int MOST_SKIPPED = 15;
 
   /** A table is swept at once when it has grown by this part. */

@@ -8,6 +8,7 @@ import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.maps.ChangeFlags;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.BitSet;
 
@@ -46,6 +47,7 @@ final class ConnectionChanges {
   private static final int LOOKS = 1 << 8;
   private static final int AT_ONCE = 1 << 10;
 
+  private final Arena arena = Arena.ofShared();
   private final MemorySegment table;
   private final MemorySegment config;
   private final ChangeFlags flags;
@@ -88,10 +90,10 @@ final class ConnectionChanges {
   private boolean recorded;
 
   /** Of the last looks: {@link #opened} in the upper half, the jiffies in the lower one. */
-  private final SparseLongs times = new SparseLongs(TIMES);
+  private final SparseLongs times = new SparseLongs(TIMES, arena);
 
   /** The ways that changed last, and where those of each look begin. */
-  private final SparseLongs recent = new SparseLongs(RECENT);
+  private final SparseLongs recent = new SparseLongs(RECENT, arena);
 
   private final long[] begins = new long[LOOKS];
   private long changes;
@@ -118,7 +120,7 @@ final class ConnectionChanges {
     this.rules = rules;
     second = jiffiesPerSecond;
     capacity = (int) (table.byteSize() / Layout.Conn.SIZE);
-    marks = new SparseLongs(capacity);
+    marks = new SparseLongs(capacity, arena);
     revisits = new Revisits(QUIET_SECONDS * second);
     flags.stop();
     for (ConnectionState state : ConnectionState.values()) {
@@ -177,9 +179,12 @@ final class ConnectionChanges {
     complete = false;
   }
 
-  /** Whether the next look can wait for a second. */
+  /** Whether the next look can wait for a second. Copies can: their own director reports them. */
   boolean isQuiet() {
-    return complete && flags.isEmpty() && postponed.isEmpty() && !revisits.isDueWithin(second);
+    return complete
+        && !flags.hasOwnChanges()
+        && postponed.isEmpty()
+        && !revisits.isDueWithin(second);
   }
 
   /**
@@ -371,5 +376,10 @@ final class ConnectionChanges {
   boolean changedAfter(long way, int after) {
     int at = (int) (marks.get((int) way) >>> Integer.SIZE);
     return after == 0 ? at != 0 : at > after;
+  }
+
+  /** Frees the marks. An outgrown plane would otherwise keep them until a full collection. */
+  void close() {
+    arena.close();
   }
 }

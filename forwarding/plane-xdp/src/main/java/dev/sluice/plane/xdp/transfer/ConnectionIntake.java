@@ -27,10 +27,14 @@ import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Enters the connections of other directors. Owned by the plane's thread. */
+/**
+ * Enters the connections of other directors. One thread uses it, which has to be the plane's unless
+ * it says where the servers are.
+ */
 final class ConnectionIntake {
   /** As many as a plane may have: a peer with more is wrong. */
   private static final int MOST_MISSING = 1 << 16;
@@ -78,22 +82,28 @@ final class ConnectionIntake {
   /** See {@link ConnectionStore#enter}. */
   Entered enter(List<SharedConnection> connections) {
     int now = clock.getAsInt();
+    // A link names a server by the same object again and again.
+    IdentityHashMap<Server, Place> places = new IdentityHashMap<>();
+    Function<Server, Place> lookUp = server -> place(server, now);
+    return enter(connections, server -> places.computeIfAbsent(server, lookUp), now);
+  }
+
+  /** The same without a look into the plane's own lists of services and servers. */
+  Entered enter(List<SharedConnection> connections, Function<Server, Place> places, int now) {
     int unknown = 0;
     int crowded = 0;
     long[] keys = new long[2 * connections.size()];
     int written = 0;
     boolean halfOpen = false;
-    // A link names a server by the same object again and again.
-    IdentityHashMap<Server, Place> places = new IdentityHashMap<>();
     try (Arena arena = Arena.ofConfined()) {
       ConnectionWriter writer = new ConnectionWriter(maps, tables, arena);
       // A flood leaves no room for handshakes, which clients repeat: they do not count as lost.
       ConnectionWriter handshakes = new ConnectionWriter(maps, tables, arena);
       for (SharedConnection c : connections) {
-        Place place = places.computeIfAbsent(c.server(), server -> place(server, now));
-        if (place.equals(Place.NONE)) {
+        Place place = places.apply(c.server());
+        if (place.real == Place.NONE.real) {
           unknown++;
-        } else if (place.equals(Place.FULL)) {
+        } else if (place.real == Place.FULL.real) {
           crowded++;
         } else if (!isHalfOpen(c)) {
           keys[written++] = enter(c, place, writer, c.undated() ? Kind.UNDATED : Kind.FOREIGN, now);
@@ -101,7 +111,7 @@ final class ConnectionIntake {
           halfOpen = true;
           keys[written++] = enter(c, place, handshakes, Kind.RECORDED, now);
           if (place.persistent()) {
-            SharedConnection template = template(c, place.persistence().clientPrefix());
+            SharedConnection template = template(c, place.clientPrefix());
             keys[written++] = enter(template, place, handshakes, Kind.RECORDED, now);
           }
         }
@@ -146,16 +156,12 @@ final class ConnectionIntake {
   }
 
   /** A server's place in the tables. */
-  private record Place(int service, int real, Persistence persistence) {
+  record Place(int service, int real, boolean persistent, int clientPrefix) {
     /** The service is not here. */
-    static final Place NONE = new Place(0, 0, Persistence.NONE);
+    static final Place NONE = new Place(0, -2, false, 0);
 
     /** There is no room for it. */
-    static final Place FULL = new Place(0, -1, Persistence.NONE);
-
-    boolean persistent() {
-      return persistence.timeoutSeconds() != 0;
-    }
+    static final Place FULL = new Place(0, -1, false, 0);
   }
 
   private Place place(Server server, int now) {
@@ -171,7 +177,14 @@ final class ConnectionIntake {
       tables.remember(server.service(), server.real(), server.method(), now);
       real = find(service, server.real());
     }
-    return real == null ? Place.FULL : new Place(service.number, real.number, service.persistence);
+    Persistence persistence = service.persistence;
+    return real == null
+        ? Place.FULL
+        : new Place(
+            service.number,
+            real.number,
+            persistence.timeoutSeconds() != 0,
+            persistence.clientPrefix());
   }
 
   private static Service.@Nullable Real find(Service service, RealKey key) {

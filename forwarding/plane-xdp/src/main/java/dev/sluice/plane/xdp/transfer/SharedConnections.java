@@ -20,6 +20,7 @@ import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.layout.SipCalls;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
+import dev.sluice.plane.xdp.maps.Programs.Part;
 import dev.sluice.plane.xdp.service.RealServerRecords;
 import dev.sluice.plane.xdp.service.ServiceTables;
 import java.time.Duration;
@@ -62,6 +63,7 @@ public final class SharedConnections implements ConnectionStore {
   private final int jiffiesPerSecond;
   private final ConnectionChanges marks;
   private final ConnectionIntake intake;
+  private final RecordIntake records;
   private final SipCalls calls;
   private final ClientDestinations destinations;
   private final LocalPorts ports;
@@ -89,7 +91,9 @@ public final class SharedConnections implements ConnectionStore {
   private final BitSet elsewhereNumbers = new BitSet();
   private TableReader.@Nullable Names elsewhereOf;
 
-  /** The services that the programs know to be served by peers; on the plane's thread. */
+  private final Object marking = new Object();
+
+  /** The services that the programs know to be served by peers; guarded by {@link #marking}. */
   private Set<VirtualServer.Key> markedElsewhere = Set.of();
 
   private TableReader.@Nullable Names markedWith;
@@ -114,6 +118,12 @@ public final class SharedConnections implements ConnectionStore {
       int jiffiesPerSecond,
       CopyListener listener) {
     intake = new ConnectionIntake(maps, tables, clock, jiffiesPerSecond, listener);
+    records =
+        new RecordIntake(
+            maps,
+            readings,
+            new ConnectionIntake(maps, tables, clock, jiffiesPerSecond, listener),
+            clock);
     this.maps = maps;
     this.table = table;
     this.embryonic = embryonic;
@@ -268,7 +278,11 @@ public final class SharedConnections implements ConnectionStore {
 
   /** The tables go. From now on nothing changes. */
   public synchronized void close() {
+    if (!closed) {
+      marks.close();
+    }
     closed = true;
+    records.suspend(true);
     ports.close();
   }
 
@@ -486,12 +500,43 @@ public final class SharedConnections implements ConnectionStore {
 
   @Override
   public Entered enter(List<SharedConnection> connections, Set<VirtualServer.Key> servedByPeers) {
-    if (!closed && (markedWith != readings.names() || !servedByPeers.equals(markedElsewhere))) {
-      markedWith = readings.names();
-      markedElsewhere = servedByPeers;
-      markServices(Layout.Service.ELSEWHERE, servedByPeers);
+    if (!closed) {
+      markElsewhere(servedByPeers);
     }
     return enter(connections);
+  }
+
+  private void markElsewhere(Set<VirtualServer.Key> servedByPeers) {
+    synchronized (marking) {
+      if (markedWith != readings.names() || !servedByPeers.equals(markedElsewhere)) {
+        markedWith = readings.names();
+        markServices(Layout.Service.ELSEWHERE, servedByPeers);
+      }
+      markedElsewhere = servedByPeers; // the same object next time, and soon compared
+    }
+  }
+
+  @Override
+  public List<SharedConnection> enterRecords(
+      List<SharedConnection> handshakes, Set<VirtualServer.Key> servedByPeers) {
+    return records.enter(handshakes, () -> markElsewhere(servedByPeers));
+  }
+
+  /**
+   * Loads the programs that enter connections. Otherwise the first clients' records would wait for
+   * the verifier, which takes seconds on a busy machine.
+   */
+  public void loadPrograms() {
+    maps.programs()
+        .need(
+            maps.hasFullNat()
+                ? Set.of(Part.MIGRATION, Part.MIGRATION_PORTS)
+                : Set.of(Part.MIGRATION));
+  }
+
+  /** While a larger plane copies this one, only the owner knows which of the two needs a record. */
+  public void leaveRecordsToOwner(boolean on) {
+    records.suspend(on || closed);
   }
 
   /** A closed entry comes to life with its client's next segment, and its time may lie ahead. */

@@ -1,34 +1,24 @@
 package dev.sluice.plane.xdp.transfer;
 
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
-import java.nio.LongBuffer;
-import org.jspecify.annotations.Nullable;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import dev.sluice.linux.MemoryMapping;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 
 /** An array of zeros outside the heap, which takes memory only where it has been written. */
 final class SparseLongs {
-  private static final int PAGE = 1 << 13;
+  private final MemorySegment values;
 
-  private final @Nullable LongBuffer[] pages;
-
-  SparseLongs(int length) {
-    pages = new @Nullable LongBuffer[Math.ceilDiv(length, PAGE)];
+  SparseLongs(int length, Arena arena) {
+    values = MemoryMapping.zeros((long) length * Long.BYTES, arena, "connection sync");
   }
 
   long get(int index) {
-    LongBuffer page = pages[index / PAGE];
-    return page == null ? 0 : page.get(index % PAGE);
+    return values.get(JAVA_LONG, (long) index * Long.BYTES);
   }
 
   void set(int index, long value) {
-    LongBuffer page = pages[index / PAGE];
-    if (page == null) {
-      page =
-          ByteBuffer.allocateDirect(PAGE * Long.BYTES)
-              .order(ByteOrder.nativeOrder())
-              .asLongBuffer();
-      pages[index / PAGE] = page;
-    }
-    page.put(index % PAGE, value);
+    values.set(JAVA_LONG, (long) index * Long.BYTES, value);
   }
 }

@@ -40,7 +40,7 @@ record LayoutTarget(
               "dev.sluice.lvs.connection.RecordLayout",
               "include/types.h",
               "",
-              "record | FAMILY_IPV6",
+              "(short_)?record | FAMILY_IPV[46] | record_kind",
               false));
 
   Path file(Path root) {

@@ -63,7 +63,8 @@ class SweeperTest {
   @Test
   void aLargeTableIsSweptSeldomUnlessItGrows() {
     var pace = new SweepPace();
-    assertThat(SweepPace.skips(100_000, 300)).isZero();
+    assertThat(SweepPace.skips(30_000, 300)).isZero();
+    assertThat(SweepPace.skips(100_000, 300)).isEqualTo(3);
     assertThat(SweepPace.skips(2_000_000, 10)).isEqualTo(3);
     pace.swept(SweepPace.skips(2_000_000, 300), 2_000_000, 2_000_000);
     assertThat(pace.isDue(2_250_000)).isTrue();
