@@ -6,6 +6,7 @@ module dev.sluice.vrrp {
 
   exports dev.sluice.vrrp;
   exports dev.sluice.vrrp.codec;
+  exports dev.sluice.vrrp.copy;
   exports dev.sluice.vrrp.driver;
   exports dev.sluice.vrrp.lifecycle;
   exports dev.sluice.vrrp.machine;

@@ -5,6 +5,14 @@ export type ActiveConfiguration = {
   truncated: boolean;
 };
 
+export type AdvertCopies = {
+  port: number;
+  unavailable: string | null;
+  answering: Array<string>;
+  silent: Array<string>;
+  only_from: Array<string>;
+};
+
 export type AnnounceReport = {
   routing_daemon: string;
   answers: boolean;
@@ -747,6 +755,7 @@ export type Vrrp = {
   decisions: Array<Decision>;
   lease: Lease;
   stands_back_since: string | null;
+  copies: AdvertCopies | null;
 };
 
 export type VrrpLoop = {

@@ -149,7 +149,9 @@ final class Subsystems {
             plane::holdResetsFrom,
             this::heard);
     bfd = new BfdService(timers, this::append, this::bfdChanged, vrrp);
-    sync = new SyncService(director, coreExecutor, plane::get, this::append, this::ownTraffic);
+    sync =
+        new SyncService(
+            director, coreExecutor, plane::get, this::append, this::ownTraffic, vrrp::copyKeys);
     announced = new AnnounceService(director, this::append);
     watch =
         new ServiceWatch(director.view(), core::soon, this::append, director::post, vrrp::announce);

@@ -64,11 +64,12 @@ public enum VrrpCounter {
   OVERSLEPT("overslept", "times we were held up so long that we listened before we spoke"),
   ADVERTS_LOST(
       "adverts lost",
-      "times our receive buffer overflowed while we waited for the master, so that we listened"
-          + " again before we took over"),
+      "times we listened again before we took over, because our receive buffer had overflowed or"
+          + " the key for copies of adverts was still being read"),
+  COPY_USED("copies used", "adverts that arrived first or only as a copy on the sync port"),
   INTERVAL_LEARNED(
       "interval learned", "version 3 advert with another interval than ours; accepted"),
-  SEND_FAILED("send failed", "copies the kernel refused to send"),
+  SEND_FAILED("send failed", "adverts that the kernel refused to send"),
   ARP_SENT("gratuitous ARP", "gratuitous ARP packets sent"),
   NA_SENT("neighbour advertisement", "unsolicited neighbour advertisements sent"),
   RESTORED("restored", "addresses, routes and rules that others removed and we put back");

@@ -9,6 +9,7 @@ import dev.sluice.config.model.track.VrrpScript;
 import dev.sluice.config.model.vrrp.GarpGroup;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
+import dev.sluice.vrrp.copy.CopySettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,7 @@ import java.util.Map;
  * @param planeNeeds the instances with addresses that are of no use without the forwarding plane
  * @param bfdNeighbours whether there are BFD sessions, even if no instance follows them: by these,
  *     too, the other end may ask whether we live
+ * @param copies the directors that may get copies of adverts
  */
 public record VrrpDesired(
     List<VrrpInstance> instances,
@@ -34,7 +36,8 @@ public record VrrpDesired(
     List<GarpGroup> garpGroups,
     StaticObjects statics,
     Map<String, PlaneNeed> planeNeeds,
-    boolean bfdNeighbours) {
+    boolean bfdNeighbours,
+    CopySettings copies) {
 
   public VrrpDesired {
     instances = List.copyOf(instances);
@@ -64,7 +67,8 @@ public record VrrpDesired(
         garpGroups,
         statics,
         Map.of(),
-        false);
+        false,
+        CopySettings.NONE);
   }
 
   /** Instances with nothing around them. */
@@ -96,7 +100,8 @@ public record VrrpDesired(
         configuration.garpGroups(),
         configuration.statics(),
         planeNeeds,
-        !configuration.trackers().bfdInstances().isEmpty());
+        !configuration.trackers().bfdInstances().isEmpty(),
+        CopySettings.of(configuration));
   }
 
   /** Nothing at all. */

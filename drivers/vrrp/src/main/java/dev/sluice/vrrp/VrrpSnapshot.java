@@ -118,7 +118,53 @@ public record VrrpSnapshot(
    * @param refused why the kernel refused a copy of the last one sent, an errno; 0: it took all
    * @param heard how many reached the instance, the dropped ones included
    */
-  public record Adverts(boolean unicast, int refused, long heard) {}
+  public record Adverts(boolean unicast, int refused, long heard, Copies copies) {
+    /** Of a router without connection sync. */
+    public Adverts(boolean unicast, int refused, long heard) {
+      this(unicast, refused, heard, Copies.NONE);
+    }
+  }
+
+  /**
+   * The copies of an instance's adverts, which travel over UDP.
+   *
+   * @param obstacle why it has none in spite of connection sync; null: nothing prevents them
+   * @param port of connection sync; 0: there is none
+   * @param answering the peers that exchange copies with it
+   * @param silent the peers that get its copies, but do not answer
+   * @param onlyFrom the routers whose adverts arrive only as copies at present
+   */
+  public record Copies(
+      @Nullable Obstacle obstacle,
+      int port,
+      List<InetAddress> answering,
+      List<InetAddress> silent,
+      List<InetAddress> onlyFrom) {
+    /** Without connection sync. */
+    public static final Copies NONE = new Copies(null, 0, List.of(), List.of(), List.of());
+
+    /** Why an instance has no copies. */
+    public enum Obstacle {
+      NO_KEY,
+      /** Its adverts use the device of a virtual MAC or an ipvlan. */
+      VIRTUAL_DEVICE,
+      /** It lacks its interface or its source address. */
+      NO_SOCKET,
+      /** Connection sync reaches none of its VRRP peers on its interface. */
+      OTHER_NETWORK
+    }
+
+    public Copies {
+      answering = List.copyOf(answering);
+      silent = List.copyOf(silent);
+      onlyFrom = List.copyOf(onlyFrom);
+    }
+
+    /** Whether there are peers for copies, and all of them answer. */
+    public boolean work() {
+      return !answering.isEmpty() && silent.isEmpty();
+    }
+  }
 
   /**
    * {@code vip_lease}: how long the kernel keeps addresses that we no longer renew.

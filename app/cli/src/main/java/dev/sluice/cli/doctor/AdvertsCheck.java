@@ -10,10 +10,13 @@ import dev.sluice.diagnose.firewall.DroppingChain.Advert;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Whether this machine's firewall lets VRRP's adverts pass, in and out. */
@@ -36,24 +39,29 @@ public final class AdvertsCheck {
     if (configuration == null || configuration.vrrpInstances().isEmpty()) {
       return List.of();
     }
-    Set<Advert> adverts = new LinkedHashSet<>();
+    // The value says whether copies replace these adverts, for all instances that have them.
+    Map<Advert, Boolean> adverts = new LinkedHashMap<>();
     for (VrrpInstance instance : configuration.vrrpInstances()) {
       List<UnicastPeer> peers = instance.transport().unicastPeers();
+      boolean copied = report != null && hasWorkingCopies(report, instance);
       for (int i = 0; i < Math.max(1, peers.size()); i++) {
         InetAddress peer = peers.isEmpty() ? null : peers.get(i).address();
-        adverts.add(advert(instance, peer, true));
-        adverts.add(advert(instance, peer, false));
+        adverts.merge(advert(instance, peer, true), copied, Boolean::logicalAnd);
+        adverts.merge(advert(instance, peer, false), copied, Boolean::logicalAnd);
       }
     }
     Set<Finding> found = new LinkedHashSet<>();
     boolean passes =
         report == null
             || report.signs().stream().noneMatch(s -> s.kind() == SymptomKind.ADDRESS_TAKEN);
-    for (Advert advert : adverts) {
+    for (Advert advert : adverts.keySet()) {
+      boolean copied = adverts.getOrDefault(advert, false);
       List<DroppingChain> chains = firewall.apply(advert);
       passes &= chains != null && chains.isEmpty();
       for (DroppingChain chain : chains == null ? List.<DroppingChain>of() : chains) {
-        if (chain.certain()) {
+        if (chain.certain() && copied) {
+          found.add(replacedByCopies(chain));
+        } else if (chain.certain()) {
           found.add(
               Finding.fail(
                   SUBJECT,
@@ -69,7 +77,7 @@ public final class AdvertsCheck {
         List<DroppingChain> atFirst = firewall.apply(advert.withoutAnswer());
         for (DroppingChain chain : atFirst == null ? List.<DroppingChain>of() : atFirst) {
           if (chain.certain() && !chains.contains(chain)) {
-            found.add(establishedOnly(chain, advert));
+            found.add(copied ? replacedByCopies(chain) : establishedOnly(chain, advert));
           }
         }
       }
@@ -78,6 +86,25 @@ public final class AdvertsCheck {
       found.add(Finding.ok(SUBJECT, "this machine's firewall lets them pass"));
     }
     return new ArrayList<>(found);
+  }
+
+  private static boolean hasWorkingCopies(StatusReport report, VrrpInstance instance) {
+    return report.vrrp().stream()
+        .filter(running -> running.name().equals(instance.name()))
+        .flatMap(running -> Stream.ofNullable(running.copies()))
+        .anyMatch(copies ->
+            copies.silent().isEmpty()
+                && copies.answering().size()
+                    >= Math.max(1, instance.transport().unicastPeers().size()));
+  }
+
+  private static Finding replacedByCopies(DroppingChain chain) {
+    return Finding.warn(
+        SUBJECT,
+        chain.place()
+            + " drops adverts (IP protocol 112), so failover depends on their copies on the sync"
+            + " port",
+        DroppingChain.permanentRemedy(List.of(chain)));
   }
 
   /** Such a firewall works while both routers send, which hides the missing rule. */

@@ -14,6 +14,8 @@ import dev.sluice.sync.driver.PeerQuery;
 import dev.sluice.vrrp.codec.Advert;
 import dev.sluice.vrrp.codec.AdvertDecoder;
 import dev.sluice.vrrp.codec.AhAssociation;
+import dev.sluice.vrrp.copy.CopyCodec;
+import dev.sluice.vrrp.copy.CopySettings;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.net.Inet4Address;
@@ -67,27 +69,38 @@ final class ClusterNetwork implements SecondMaster.Network {
   }
 
   @Override
-  public boolean isSilent(VrrpInstance instance) {
+  public boolean isSilent(Configuration of, VrrpInstance instance) {
     Duration wait = instance.timing().advertInterval().multipliedBy(3).plusSeconds(1);
     if (wait.compareTo(LONGEST_WAIT) > 0) {
       return false;
     }
     InetAddress source = source(instance);
     boolean sealed = instance.adverts().authentication() instanceof Authentication.Ah;
+    CopySettings copies = CopySettings.of(of);
+    boolean hasCopies = !copies.peersOf(instance, _ -> false).isEmpty();
     try (var arena = Arena.ofConfined();
         var socket =
             RawIpSocket.open(
                 RawIpSocket.Family.of(source),
-                sealed ? AhAssociation.IP_PROTOCOL : Advert.IP_PROTOCOL)) {
+                sealed ? AhAssociation.IP_PROTOCOL : Advert.IP_PROTOCOL);
+        var udp = RawIpSocket.open(RawIpSocket.Family.of(source), CopyCodec.IP_PROTOCOL)) {
       socket.bind(source);
+      udp.accept(CopyCodec.datagramsTo(copies.port()));
+      udp.bind(source);
       MemorySegment packet = arena.allocate(PACKET_BYTES);
       long end = System.nanoTime() + wait.toNanos();
       while (System.nanoTime() - end < 0) {
         int length = socket.receive(packet);
+        int id = length < 0 ? -1 : routerId(packet, length, source);
+        if (length < 0 && hasCopies) {
+          length = udp.receive(packet);
+          id = length < 0 ? -1 : copiedRouterId(packet.asSlice(0, length), source);
+        }
+        if (id == instance.virtualRouterId()) {
+          return false;
+        }
         if (length < 0) {
           LockSupport.parkNanos(PAUSE_NANOS);
-        } else if (routerId(packet, length, source) == instance.virtualRouterId()) {
-          return false;
         }
       }
       return true;
@@ -103,6 +116,16 @@ final class ClusterNetwork implements SecondMaster.Network {
     }
     var decoder = new AdvertDecoder();
     return decoder.load4(packet, length) ? decoder.virtualRouterId() : -1;
+  }
+
+  /** The same of a UDP packet. Its signature is not checked, as that of an advert is not. */
+  private static int copiedRouterId(MemorySegment packet, InetAddress family) {
+    int ipHeader = family instanceof Inet4Address ? (packet.get(JAVA_BYTE, 0) & 0xf) * 4 : 0;
+    int start = ipHeader + CopyCodec.UDP_HEADER + CopyCodec.HEADER_BYTES;
+    var decoder = new AdvertDecoder();
+    return packet.byteSize() > start && decoder.load(packet.asSlice(start))
+        ? decoder.virtualRouterId()
+        : -1;
   }
 
   private static InetAddress source(VrrpInstance of) {

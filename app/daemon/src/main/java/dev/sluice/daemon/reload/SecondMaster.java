@@ -31,8 +31,11 @@ final class SecondMaster {
     /** Which of these directors answers ARP for an address of the instance. */
     Optional<InetAddress> holder(VrrpInstance instance, List<InetAddress> directors);
 
-    /** Whether no advert arrives at the source of an instance in the time that it would wait. */
-    boolean isSilent(VrrpInstance instance);
+    /**
+     * Whether no advert, and no copy of one, arrives at the source of an instance in the time that
+     * it would wait.
+     */
+    boolean isSilent(Configuration of, VrrpInstance instance);
   }
 
   /** Why {@code next} must not replace the running configuration yet; null: it may. */
@@ -77,7 +80,7 @@ final class SecondMaster {
         mayProbe = false;
         master = network.holder(instance, mute);
       }
-      if (master.isPresent() && network.isSilent(instance)) {
+      if (master.isPresent() && network.isSilent(next, instance)) {
         return new Diagnosis(
             "%s gets no adverts from %s, the master of vrrp_instance %s, and would become a second master"
                 .formatted(

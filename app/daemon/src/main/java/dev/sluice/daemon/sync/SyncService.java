@@ -42,6 +42,7 @@ public final class SyncService implements SyncSource, AutoCloseable {
   private final PlaneConnections connections;
   private final Runnable changed;
   private final TrafficExchange traffic;
+  private final Consumer<List<byte[]>> advertKeys;
   private volatile @Nullable SyncDriver driver;
   private volatile @Nullable DirectorSummary summary;
 
@@ -50,14 +51,17 @@ public final class SyncService implements SyncSource, AutoCloseable {
    *
    * @param core the plane's thread
    * @param ownTraffic gives this director's counts when a peer asks, on that thread
+   * @param advertKeys see {@link SyncDriver#onAdvertKeys}
    */
   public SyncService(
       DirectorLoop director,
       ExecutorService core,
       Supplier<@Nullable Plane> plane,
       Consumer<JournalEvent> journal,
-      Supplier<TrafficCounts> ownTraffic) {
+      Supplier<TrafficCounts> ownTraffic,
+      Consumer<List<byte[]>> advertKeys) {
     this.journal = journal;
+    this.advertKeys = advertKeys;
     this.traffic = new TrafficExchange(() -> onTrafficWanted(core, ownTraffic));
     this.connections =
         new PlaneConnections(
@@ -89,6 +93,7 @@ public final class SyncService implements SyncSource, AutoCloseable {
           SyncDriver.start(
               connections, event -> journal.accept(new JournalEvent.Sync(event)), changed);
       to.exchange(traffic);
+      to.onAdvertKeys(advertKeys);
       driver = to;
       DirectorSummary last = summary;
       if (last != null) {

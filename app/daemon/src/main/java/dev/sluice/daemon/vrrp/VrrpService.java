@@ -74,6 +74,9 @@ public final class VrrpService implements VrrpSource, BfdService.Routers {
   private volatile boolean closed;
   private VrrpHolds holds = VrrpHolds.NONE;
 
+  /** Null until the key file has been read. */
+  private @Nullable List<byte[]> copyKeys;
+
   private volatile CompletableFuture<Void> applied = CompletableFuture.completedFuture(null);
 
   /**
@@ -156,6 +159,22 @@ public final class VrrpService implements VrrpSource, BfdService.Routers {
     VrrpDriver to = driver;
     if (to != null) {
       to.holds(next);
+    }
+  }
+
+  /** Sets the keys for the copies of adverts; see {@link VrrpDriver#copyKeys}. */
+  public synchronized void copyKeys(List<byte[]> secrets) {
+    copyKeys = secrets;
+    VrrpDriver to = driver;
+    if (to != null) {
+      to.copyKeys(secrets);
+    }
+  }
+
+  private synchronized void started(VrrpDriver started) {
+    driver = started;
+    if (copyKeys != null) {
+      started.copyKeys(copyKeys);
     }
   }
 
@@ -287,7 +306,7 @@ public final class VrrpService implements VrrpSource, BfdService.Routers {
       to.connectionReset(stranded);
       to.standingBack(standingBack.get());
       to.holds(holds);
-      driver = to;
+      started(to);
     }
     recorded.store(configuration);
     stranded.configure(configuration);

@@ -45,7 +45,7 @@ class SecondMasterTest {
     }
 
     @Override
-    public boolean isSilent(VrrpInstance instance) {
+    public boolean isSilent(Configuration of, VrrpInstance instance) {
       return silent;
     }
   }

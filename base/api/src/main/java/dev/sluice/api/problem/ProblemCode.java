@@ -349,6 +349,10 @@ public enum ProblemCode {
       NOTICE,
       "The kernel's IPVS table has entries that sluice did not create.",
       "add them to the configuration, or remove them and what creates them"),
+  ADVERTS_FILTERED(
+      NOTICE,
+      "The master's VRRP adverts do not arrive, but their copies on the sync port do. Failover works, and depends on that port alone.",
+      "allow IP protocol 112 between the directors, in their firewalls and in the network; if the network cannot carry it, nothing needs to be done"),
   SYNC_RECORDS_MISSING(
       NOTICE,
       "A peer's records of new connections do not arrive, or some keep getting lost, so a takeover from it would reset connections of its last 0.1 s, or of about a second if only its daemon dies.",

@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * @param lease of its addresses
  * @param standsBackSince ISO-8601, UTC: {@code sluice switchover} had it leave the mastership, and
  *     it does not take a living master's place; null: it does what its configuration says
+ * @param copies of its adverts, on the sync port; null: there is no connection sync, or the daemon
+ *     is older
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record VrrpReport(
@@ -55,7 +57,25 @@ public record VrrpReport(
     List<Transition> history,
     List<Decision> decisions,
     Lease lease,
-    @Nullable String standsBackSince) {
+    @Nullable String standsBackSince,
+    @Nullable AdvertCopies copies) {
+
+  /**
+   * The copies of an instance's adverts, which directors send each other over UDP.
+   *
+   * @param port the sync port
+   * @param unavailable why the instance has no copies; null: it has them
+   * @param answering the peers that exchange copies with it
+   * @param silent the peers that get its copies, but do not answer
+   * @param onlyFrom the routers whose adverts arrive only as copies
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record AdvertCopies(
+      int port,
+      @Nullable String unavailable,
+      List<String> answering,
+      List<String> silent,
+      List<String> onlyFrom) {}
 
   /**
    * A decision of the state machine, also one that changed nothing.

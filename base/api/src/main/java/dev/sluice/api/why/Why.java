@@ -68,7 +68,8 @@ public record Why(
    * A term of the decision.
    *
    * @param name {@code fault}, {@code start}, {@code switchover}, {@code priority}, {@code
-   *     election}, {@code preempt}, {@code preempt_delay}, {@code sync_group}, {@code timer}
+   *     election}, {@code preempt}, {@code preempt_delay}, {@code sync_group}, {@code timer},
+   *     {@code copies}
    * @param decides whether the state follows from this one
    * @param remedy null: there is none
    */
@@ -156,7 +157,34 @@ public record Why(
       }
       group();
       timer();
+      copies();
       otherGroup();
+    }
+
+    private void copies() {
+      VrrpReport.AdvertCopies copies = i.copies();
+      if (copies == null) {
+        return;
+      }
+      List<String> facts = new ArrayList<>();
+      if (copies.unavailable() != null) {
+        facts.add(
+            "none, so a filter for VRRP would cause a second master: " + copies.unavailable());
+      }
+      if (!copies.answering().isEmpty()) {
+        facts.add(
+            "adverts are also exchanged with %s on UDP port %d"
+                .formatted(String.join(", ", copies.answering()), copies.port()));
+      }
+      if (copies.unavailable() == null && !copies.silent().isEmpty()) {
+        facts.add(
+            "no answer from %s on UDP port %d (down, filtered, another key or an older version)"
+                .formatted(String.join(", ", copies.silent()), copies.port()));
+      }
+      if (!copies.onlyFrom().isEmpty()) {
+        facts.add("only the copies arrive from " + String.join(", ", copies.onlyFrom()));
+      }
+      add("copies", false, String.join("; ", facts));
     }
 
     private void otherGroup() {

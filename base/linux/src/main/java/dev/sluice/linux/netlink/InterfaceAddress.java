@@ -170,9 +170,14 @@ public record InterfaceAddress(
 
   /** Whether both are in one subnet, which they name alike. */
   public boolean sameSubnet(InterfaceAddress other) {
+    return prefixLength == other.prefixLength && covers(other.address);
+  }
+
+  /** Whether an address is in this one's subnet. */
+  public boolean covers(InetAddress other) {
     byte[] one = address.getAddress();
-    byte[] two = other.address.getAddress();
-    if (one.length != two.length || prefixLength != other.prefixLength) {
+    byte[] two = other.getAddress();
+    if (one.length != two.length) {
       return false;
     }
     for (int bit = 0; bit < prefixLength; bit++) {

@@ -77,14 +77,14 @@ public final class SourceAddress {
     if (taken == null || taken.protocol() <= BY_KERNEL) {
       return as;
     }
-    boolean near = covers(taken, to);
+    boolean near = taken.covers(to);
     InterfaceAddress own =
         all.stream()
             .filter(a -> mayReach(a, taken))
             // Behind a router nobody may know the way back to another network of ours.
-            .filter(a -> near || covers(a, to) || neighbours(a, taken))
+            .filter(a -> near || a.covers(to) || neighbours(a, taken))
             .max(
-                Comparator.<InterfaceAddress, Boolean>comparing(a -> covers(a, to))
+                Comparator.<InterfaceAddress, Boolean>comparing(a -> a.covers(to))
                     .thenComparing(a -> a.scope() == InterfaceAddress.SCOPE_GLOBAL)
                     .thenComparing(a -> (a.flags() & InterfaceAddress.DEPRECATED) == 0)
                     .thenComparing(a -> a.ifindex() == taken.ifindex()))
@@ -98,7 +98,7 @@ public final class SourceAddress {
               + taken.cidr()
               + ": give it one of its own");
     }
-    if ((own == null || (near && !covers(own, to))) && LOGGED.add(choice)) {
+    if ((own == null || (near && !own.covers(to))) && LOGGED.add(choice)) {
       LOG.log(
           System.Logger.Level.WARNING,
           "{0} is asked from {1}: in {3} network this machine has only the virtual address {2}; if"
@@ -149,21 +149,7 @@ public final class SourceAddress {
    * Whether hosts that reach the one reach the other: an own /32 is in the network of a VIP's /24.
    */
   private static boolean neighbours(InterfaceAddress one, InterfaceAddress other) {
-    return covers(one, other.address()) || covers(other, one.address());
-  }
-
-  private static boolean covers(InterfaceAddress network, InetAddress address) {
-    byte[] one = network.address().getAddress();
-    byte[] other = address.getAddress();
-    if (one.length != other.length) {
-      return false;
-    }
-    for (int i = 0; i < network.prefixLength(); i++) {
-      if (((one[i / 8] ^ other[i / 8]) & 0x80 >> i % 8) != 0) {
-        return false;
-      }
-    }
-    return true;
+    return one.covers(other.address()) || other.covers(one.address());
   }
 
   /** A link-local address is one together with its interface. */

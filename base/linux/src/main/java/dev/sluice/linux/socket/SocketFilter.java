@@ -27,6 +27,7 @@ public final class SocketFilter {
 
   private static final int LOAD_HEADER_LENGTH = 0xb1;
   private static final int LOAD_X = 0x01;
+  private static final int LOAD_WORD = 0x40;
   private static final int LOAD_HALF = 0x48;
   private static final int LOAD_BYTE = 0x50;
   private static final int AND = 0x54;
@@ -54,6 +55,19 @@ public final class SocketFilter {
     conditions.add(new Instruction(LOAD_HALF, 0, 0, offset));
     conditions.add(new Instruction(JUMP_NOT_LESS, 0, 1, least));
     conditions.add(new Instruction(JUMP_GREATER, 0, 1, most));
+    conditions.add(new Instruction(RETURN, 0, 0, 0));
+    return this;
+  }
+
+  /** The 32 bits at any of these offsets, in network order, are any of these values. */
+  public SocketFilter anyWord(List<Integer> offsets, List<Integer> values) {
+    int end = conditions.size() + offsets.size() * (1 + values.size());
+    for (int offset : offsets) {
+      conditions.add(new Instruction(LOAD_WORD, 0, 0, offset));
+      for (int value : values) {
+        conditions.add(new Instruction(JUMP_EQUAL, end - conditions.size(), 0, value));
+      }
+    }
     conditions.add(new Instruction(RETURN, 0, 0, 0));
     return this;
   }

@@ -3,6 +3,7 @@ package dev.sluice.sync.driver;
 import dev.sluice.sync.SyncEvent;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,10 @@ final class CurrentKey {
   private final PeerTls.Source source;
   private final Consumer<SyncEvent> events;
   private final Runnable changed;
+
+  /** See {@link SyncDriver#onAdvertKeys}. */
+  volatile Consumer<List<byte[]>> advertKeys = _ -> {};
+
   private volatile @Nullable Path file;
   private volatile @Nullable PeerTls tls;
   private volatile String fault = "";
@@ -63,6 +68,8 @@ final class CurrentKey {
       fault = String.valueOf(e.getMessage());
       report(fault);
     }
+    PeerTls now = tls;
+    advertKeys.accept(now == null ? List.of() : now.advertKeys());
     if (!fault.equals(before)) {
       changed.run();
     }

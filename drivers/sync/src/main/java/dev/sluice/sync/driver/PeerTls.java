@@ -31,6 +31,9 @@ interface PeerTls {
   /** See {@link ClusterKeys#cookieKeys}. */
   List<CookieKey> cookieKeys();
 
+  /** See {@link ClusterKeys#advertKeys}. */
+  List<byte[]> advertKeys();
+
   /** A flaw of the key file that does not stop it from working; empty: none. */
   String warning();
 
@@ -62,6 +65,11 @@ interface PeerTls {
       @Override
       public List<CookieKey> cookieKeys() {
         return cookieKeys;
+      }
+
+      @Override
+      public List<byte[]> advertKeys() {
+        return keys.advertKeys();
       }
 
       @Override

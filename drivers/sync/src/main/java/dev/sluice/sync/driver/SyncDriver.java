@@ -35,6 +35,7 @@ public final class SyncDriver implements AutoCloseable {
   private @Nullable PeerAcceptor acceptor;
   private @Nullable DirectorSummary told;
   private @Nullable TrafficExchange traffic;
+  private Consumer<List<byte[]>> advertKeys = _ -> {};
   private boolean closed;
 
   /** For readers, who take no lock of the driver; null: nothing runs. */
@@ -108,6 +109,7 @@ public final class SyncDriver implements AutoCloseable {
             access, events, changed, source, Greeting.of(new SecureRandom().nextLong()));
     made.summary = told;
     made.traffic = traffic;
+    made.keys.advertKeys = advertKeys;
     shared = made;
     DriverContext.start("scanner", Supervisor.restarting(made.scanner::isClosed, made.scanner));
     return made;
@@ -173,6 +175,15 @@ public final class SyncDriver implements AutoCloseable {
   /** Makes the links take part in this exchange; to be called before the first {@link #apply}. */
   public synchronized void exchange(TrafficExchange exchange) {
     traffic = exchange;
+  }
+
+  /**
+   * Has the keys for the copies of VRRP adverts passed on each time that the key file is read, on
+   * the thread that reads it; none if there is no key. To be called before the first {@link
+   * #apply}.
+   */
+  public synchronized void onAdvertKeys(Consumer<List<byte[]>> consumer) {
+    advertKeys = consumer;
   }
 
   /** Wakes the links, because the {@link TrafficExchange} has a message for them. */

@@ -101,6 +101,11 @@ public final class ClusterKeys {
         .toList();
   }
 
+  /** The keys for the copies of VRRP adverts, one for each key of the file. */
+  public List<byte[]> advertKeys() {
+    return keys.stream().map(key -> key.hmac("sluice adverts", new byte[0]).array()).toList();
+  }
+
   /** A digest that only the holders of the oldest key can compute. */
   public long digest(byte[] data) {
     return keys.getFirst().hmac("sluice files ", data).getLong();

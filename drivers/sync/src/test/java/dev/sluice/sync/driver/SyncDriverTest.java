@@ -256,6 +256,11 @@ class SyncDriverTest {
         }
 
         @Override
+        public List<byte[]> advertKeys() {
+          return List.of();
+        }
+
+        @Override
         public String warning() {
           return tls.warning();
         }

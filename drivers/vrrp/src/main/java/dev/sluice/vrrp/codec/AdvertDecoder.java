@@ -1,5 +1,6 @@
 package dev.sluice.vrrp.codec;
 
+import static dev.sluice.vrrp.codec.AdvertEncoder.IPV6_HEADER;
 import static dev.sluice.vrrp.codec.AdvertEncoder.IP_HEADER;
 import static dev.sluice.vrrp.codec.AdvertEncoder.VRRP_HEADER;
 import static dev.sluice.vrrp.codec.InternetChecksum.INT;
@@ -37,6 +38,22 @@ public final class AdvertDecoder {
 
   /** A decoder; one thread's. */
   public AdvertDecoder() {}
+
+  /** Takes a packet of either family with its IP header; false: it is too short. */
+  public boolean load(MemorySegment whole) {
+    int bytes = (int) whole.byteSize();
+    if (bytes < IPV6_HEADER || (whole.get(JAVA_BYTE, 0) & 0xf0) != 0x60) {
+      return load4(whole, bytes);
+    }
+    return load6(
+        whole.asSlice(IPV6_HEADER),
+        bytes - IPV6_HEADER,
+        whole.get(LONG, 8),
+        whole.get(LONG, 16),
+        whole.get(LONG, 24),
+        whole.get(LONG, 32),
+        whole.get(JAVA_BYTE, 7) & 0xff);
+  }
 
   /**
    * Takes an IPv4 packet.

@@ -18,6 +18,9 @@ public final class AdvertEncoder {
   /** Bytes of an IPv4 header without options. */
   public static final int IP_HEADER = 20;
 
+  /** Bytes of an IPv6 header. */
+  public static final int IPV6_HEADER = 40;
+
   /** Bytes of the fixed part of a VRRP message. */
   public static final int VRRP_HEADER = 8;
 
@@ -35,6 +38,20 @@ public final class AdvertEncoder {
       IP_HEADER + AhAssociation.LENGTH + MAX_MESSAGE + HmacAssociation.TRAILER;
 
   private AdvertEncoder() {}
+
+  /** Writes a message behind the IPv6 header that the kernel gives it, and returns the packet. */
+  public static MemorySegment withIpv6Header(
+      MemorySegment message, InetAddress from, InetAddress to, int hopLimit, MemorySegment out) {
+    out.asByteBuffer()
+        .putInt(6 << 28 | TOS << 20)
+        .putShort((short) message.byteSize())
+        .put((byte) Advert.IP_PROTOCOL)
+        .put((byte) hopLimit)
+        .put(from.getAddress())
+        .put(to.getAddress())
+        .put(message.asByteBuffer());
+    return out.asSlice(0, IPV6_HEADER + message.byteSize());
+  }
 
   /**
    * Addressing of one copy; both addresses of one family.

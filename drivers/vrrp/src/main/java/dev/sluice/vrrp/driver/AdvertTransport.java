@@ -183,14 +183,11 @@ final class AdvertTransport {
 
   // --- sending ----------------------------------------------------------------------------------
 
-  /**
-   * Sends an advert to the group, or a copy to each peer in configured order; false: it has no
-   * socket.
-   */
+  /** Sends an advert to the group, or to each peer in configured order; false: it has no socket. */
   boolean send(RunningInstance instance, int priority) {
     AdvertSocket socket = instance.socket;
-    List<InstancePackets.Copy> copies = instance.wire.copies();
-    if (socket == null || copies.isEmpty()) {
+    List<InstancePackets.Outgoing> packets = instance.wire.outgoing();
+    if (socket == null || packets.isEmpty()) {
       return false;
     }
     if (priority == 0) {
@@ -201,21 +198,22 @@ final class AdvertTransport {
     MemorySegment trailer =
         signer == null
             ? null
-            : copies
+            : packets
                 .getFirst()
                 .packet()
                 .sign(signer, priority, HmacAssociation.clock(System.currentTimeMillis()));
     instance.refused = 0;
-    for (int i = 0; i < copies.size(); i++) {
-      InstancePackets.Copy copy = copies.get(i);
-      int length = copy.packet().write(priority, identification, trailer, out);
-      int sent = socket.socket.send(out, length, copy.target());
+    for (int i = 0; i < packets.size(); i++) {
+      InstancePackets.Outgoing one = packets.get(i);
+      int length = one.packet().write(priority, identification, trailer, out);
+      int sent = socket.socket.send(out, length, one.target());
       if (sent == length) {
         instance.count(VrrpCounter.ADVERT_SENT);
       } else {
         instance.refused = -sent;
-        notSent(instance, copy.to(), -sent);
+        notSent(instance, one.to(), -sent);
       }
+      engine.copies.send(instance, out, length, one.to());
     }
     engine.heartbeat.onAdvert(instance, priority);
     return true;
@@ -248,7 +246,8 @@ final class AdvertTransport {
   /**
    * Whether the silence that ends an instance's timer proves nothing: its socket dropped packets
    * since the timer began to run, and they may have been its master's. Once in a silence, and not
-   * where the master said that it leaves. To be asked when the socket has been read.
+   * where the master said that it leaves. The same holds while copies cannot be received yet. To be
+   * asked when the socket has been read.
    */
   boolean lostAdverts(RunningInstance instance, InstanceState state, long now) {
     AdvertSocket socket = instance.socket;
@@ -256,7 +255,9 @@ final class AdvertTransport {
         && state.phase() instanceof Phase.Backup backup
         && backup.silenceEndsNanos() <= now
         && !backup.released()
-        && instance.lostPackets(socket.socket.dropped());
+        && (engine.copies.awaitsKey(instance, now)
+            || instance.lostPackets(
+                socket.socket.dropped(), engine.copies.hasOverflowed(instance)));
   }
 
   // --- receiving --------------------------------------------------------------------------------
@@ -264,6 +265,13 @@ final class AdvertTransport {
   /** Reads all that waits in a socket, before silence is judged. */
   void drain(AdvertSocket socket) {
     drain(socket, PACKETS_BEFORE_TIMER);
+  }
+
+  /** Reads a turn's worth of the adverts that wait in an instance's socket. */
+  void readWaiting(RunningInstance instance) {
+    if (instance.socket != null) {
+      drain(instance.socket, PACKETS_PER_TURN);
+    }
   }
 
   private void drain(AdvertSocket socket, int most) {
@@ -300,6 +308,25 @@ final class AdvertTransport {
       unknown(socket);
       return;
     }
+    if (engine.copies.onDirect(instance, decoder, in.receivedNanos())) {
+      check(instance, decoder, in.receivedNanos(), in.dropped());
+    }
+  }
+
+  /** Treats the advert in a copy like one that has arrived directly at that time. */
+  void onCopy(RunningInstance instance, AdvertDecoder advert, long receivedNanos) {
+    if (instance.socket != null) {
+      check(instance, advert, receivedNanos, instance.socket.socket.dropped());
+    }
+  }
+
+  /**
+   * Checks an advert, and passes it on if it is valid.
+   *
+   * @param dropped what the instance's socket had dropped before it
+   */
+  private void check(
+      RunningInstance instance, AdvertDecoder packet, long receivedNanos, int dropped) {
     instance.arrived++;
     InstanceState state = engine.router.state(instance.name());
     ExpectedAdvert expected = instance.wire.expected();
@@ -308,13 +335,13 @@ final class AdvertTransport {
       instance.count(VrrpCounter.NOT_LISTENING);
       return;
     }
-    InetAddress sender = decoder.source();
+    InetAddress sender = packet.source();
     boolean compare =
         !(instance.config().adverts().skipCheckAdvAddr()
             && state.phase() instanceof Phase.Backup backup
             && sender.equals(backup.master()));
     long clock = instance.wire.timed() ? HmacAssociation.clock(System.currentTimeMillis()) : 0;
-    AdvertCheck check = new AdvertCheck(decoder, expected, compare, clock);
+    AdvertCheck check = new AdvertCheck(packet, expected, compare, clock);
     VrrpCounter fault = check.fault();
     if (fault != null) {
       if (fault == VrrpCounter.OTHER_GROUP) {
@@ -327,9 +354,15 @@ final class AdvertTransport {
       remark(instance, sender, check, fault, true);
     } else if (deaf) {
       instance.count(VrrpCounter.NOT_LISTENING);
-      engine.lifecycle.onAdvert(instance, advert(sender), in.receivedNanos());
+      engine.lifecycle.onAdvert(instance, advert(packet), receivedNanos);
     } else {
-      accepted(instance, sender, check, state.phase());
+      accepted(instance, packet, check);
+      engine.lifecycle.onAdvert(instance, advert(packet), receivedNanos);
+      if (state.phase() instanceof Phase.Backup backup
+          && engine.router.state(instance.name()).phase() instanceof Phase.Backup after
+          && after.downAtNanos() != backup.downAtNanos()) {
+        instance.waitsFrom(dropped);
+      }
     }
   }
 
@@ -353,8 +386,9 @@ final class AdvertTransport {
     return first;
   }
 
-  private void accepted(
-      RunningInstance instance, InetAddress sender, AdvertCheck check, Phase phase) {
+  /** Counts a valid advert, and reports what is unusual about it. */
+  private void accepted(RunningInstance instance, AdvertDecoder packet, AdvertCheck check) {
+    InetAddress sender = packet.source();
     instance.count(VrrpCounter.ADVERT_RECEIVED);
     if (check.intervalDiffers()) {
       remark(instance, sender, check, VrrpCounter.INTERVAL_LEARNED, false);
@@ -365,8 +399,8 @@ final class AdvertTransport {
     if (check.firstNotLinkLocal()) {
       remark(instance, sender, check, VrrpCounter.NOT_LINK_LOCAL, false);
     }
-    MachineEvent.AdvertSeen advert = advert(sender);
-    if (decoder.ipv4() && decoder.version() == 3 && check.checksum() != instance.wire.checksum()) {
+    MachineEvent.AdvertSeen advert = advert(packet);
+    if (packet.ipv4() && packet.version() == 3 && check.checksum() != instance.wire.checksum()) {
       instance.wire.adapt(check.checksum());
       instance.derive();
       engine.listener.on(
@@ -381,18 +415,11 @@ final class AdvertTransport {
       instance.count(VrrpCounter.PRIORITY_ZERO_RECEIVED);
     }
     engine.executor.hintAtFirewall(instance, advert);
-    int dropped = in.dropped();
-    engine.lifecycle.onAdvert(instance, advert, in.receivedNanos());
-    if (phase instanceof Phase.Backup backup
-        && engine.router.state(instance.name()).phase() instanceof Phase.Backup after
-        && after.downAtNanos() != backup.downAtNanos()) {
-      instance.waitsFrom(dropped);
-    }
   }
 
-  private MachineEvent.AdvertSeen advert(InetAddress sender) {
+  private static MachineEvent.AdvertSeen advert(AdvertDecoder packet) {
     return new MachineEvent.AdvertSeen(
-        decoder.priority(), decoder.intervalCentis() * VrrpTimers.CENTISECOND, sender);
+        packet.priority(), packet.intervalCentis() * VrrpTimers.CENTISECOND, packet.source());
   }
 
   private void remark(

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * others, and the keys and numbers of its authentication. One thread's.
  */
 final class InstancePackets {
-  /** A copy of the advert and its receiver. */
-  record Copy(AdvertPacket packet, PacketDestination target, InetAddress to) {}
+  /** The advert for one destination. */
+  record Outgoing(AdvertPacket packet, PacketDestination target, InetAddress to) {}
 
   private static final long OLD_CHECKSUM = 1L << 32;
 
@@ -46,7 +46,7 @@ final class InstancePackets {
   private @Nullable HmacAssociation hmac;
   private List<HmacKey> keys = List.of();
   private @Nullable ExpectedAdvert expected;
-  private List<Copy> copies = List.of();
+  private List<Outgoing> outgoing = List.of();
   private int identification;
   private int most = Advert.MAX_ADDRESSES;
 
@@ -106,7 +106,7 @@ final class InstancePackets {
         Advert.fitting(mtu, local instanceof Inet4Address, config.adverts().version(), ah != null);
     if (local == null) {
       expected = null;
-      copies = List.of();
+      outgoing = List.of();
       return;
     }
     HmacAuthentication wanted = config.adverts().hmac();
@@ -146,10 +146,10 @@ final class InstancePackets {
             .ownerIgnoresAdverts(
                 config.election().priority() == 255 && config.adverts().ownerIgnoreAdverts())
             .build();
-    copies = copies(local, ifindex);
+    outgoing = outgoing(local, ifindex);
   }
 
-  private List<Copy> copies(InetAddress local, int ifindex) {
+  private List<Outgoing> outgoing(InetAddress local, int ifindex) {
     Advert advert =
         new Advert(
             config.adverts().version(),
@@ -158,17 +158,18 @@ final class InstancePackets {
             intervalCentis(),
             advertised(),
             authentication());
-    List<Copy> made = new ArrayList<>();
+    List<Outgoing> made = new ArrayList<>();
     if (!config.unicast()) {
-      made.add(copy(advert, local, config.transport().multicastGroup(), ifindex, 255));
+      made.add(addressed(advert, local, config.transport().multicastGroup(), ifindex, 255));
     }
     for (UnicastPeer peer : config.transport().unicastPeers()) {
-      made.add(copy(advert, local, peer.address(), ifindex, config.transport().unicastTtl()));
+      made.add(addressed(advert, local, peer.address(), ifindex, config.transport().unicastTtl()));
     }
     return List.copyOf(made);
   }
 
-  private Copy copy(Advert advert, InetAddress local, InetAddress to, int ifindex, int ttl) {
+  private Outgoing addressed(
+      Advert advert, InetAddress local, InetAddress to, int ifindex, int ttl) {
     AdvertEncoder.Envelope envelope =
         new AdvertEncoder.Envelope(
             local, to, ttl, 0, checksum, config.transport().multicastGroup());
@@ -176,7 +177,7 @@ final class InstancePackets {
     // In a VRF its routes choose the interface.
     int out = config.link().vrf() == null ? ifindex : 0;
     Arena arena = Arena.ofAuto();
-    return new Copy(
+    return new Outgoing(
         new AdvertPacket(advert, envelope, ah, signs()),
         ipv4
             ? new PacketDestination(arena, to, null, 0, -1)
@@ -221,7 +222,7 @@ final class InstancePackets {
     return !(address instanceof Inet4Address) && address.isLinkLocalAddress();
   }
 
-  /** Whether the copies are sealed as IP protocol 51. */
+  /** Whether the adverts are sealed as IP protocol 51. */
   boolean sealed() {
     return ah != null;
   }
@@ -231,9 +232,9 @@ final class InstancePackets {
     return expected;
   }
 
-  /** The copies, in configured order. */
-  List<Copy> copies() {
-    return copies;
+  /** The advert for each destination, in configured order. */
+  List<Outgoing> outgoing() {
+    return outgoing;
   }
 
   /** The key that signs our adverts; null: none. */

@@ -111,6 +111,7 @@ final class InterfaceFaults {
         engine.lifecycle.dispatch(instance, new MachineEvent.FaultRaised(reason));
       }
     }
+    engine.copies.attach(instance);
     for (FaultReason reason : List.copyOf(engine.router.state(name).faults())) {
       if (MINE.contains(reason.kind()) && !now.contains(reason)) {
         engine.lifecycle.dispatch(instance, new MachineEvent.FaultCleared(reason));

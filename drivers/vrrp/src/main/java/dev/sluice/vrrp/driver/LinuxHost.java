@@ -151,6 +151,7 @@ final class LinuxHost implements InstanceHost<RunningInstance> {
   public void removed(RunningInstance running) {
     engine.announcer.drop(running);
     engine.port.detach(running);
+    engine.copies.attach(running); // Without a socket it has no peers.
     engine.faults.unclaim(running);
     engine.vmacs.release(running);
     if (engine.lastAdverts != null) {
@@ -178,6 +179,7 @@ final class LinuxHost implements InstanceHost<RunningInstance> {
     AdvertSocket socket = running.socket;
     if (socket != null) {
       engine.port.drain(socket);
+      engine.copies.drain(running);
     }
   }
 

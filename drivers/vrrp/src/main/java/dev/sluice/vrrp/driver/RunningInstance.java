@@ -23,6 +23,7 @@ final class RunningInstance extends ManagedInstance {
   private static final int MOST_HISTORY = 12;
 
   final InstancePackets wire;
+  final CopyTransport.InstanceCopies copies = new CopyTransport.InstanceCopies();
 
   int ifindex;
 
@@ -87,8 +88,8 @@ final class RunningInstance extends ManagedInstance {
   }
 
   /** Whether packets were lost since the timer runs, and this silence was not yet doubted. */
-  boolean lostPackets(int dropped) {
-    return !doubted && dropped != droppedBefore;
+  boolean lostPackets(int dropped, boolean lostCopies) {
+    return !doubted && (dropped != droppedBefore || lostCopies);
   }
 
   /** This silence was doubted; it is not doubted again. */

@@ -77,7 +77,11 @@ final class SnapshotBuilder {
         new VrrpSnapshot.Lease(
             running.config().held().vipLeaseSeconds(),
             state.kind() == VrrpState.MASTER && engine.owners.leaseSeconds(running.name()) > 0),
-        new VrrpSnapshot.Adverts(running.config().unicast(), running.refused, running.arrived));
+        new VrrpSnapshot.Adverts(
+            running.config().unicast(),
+            running.refused,
+            running.arrived,
+            engine.copies.snapshot(running)));
   }
 
   private static VrrpSnapshot.Election election(

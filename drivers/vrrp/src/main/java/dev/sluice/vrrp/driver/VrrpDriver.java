@@ -11,13 +11,16 @@ import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpHolds;
 import dev.sluice.vrrp.VrrpListener;
 import dev.sluice.vrrp.VrrpSnapshot;
+import dev.sluice.vrrp.copy.CopyCodec;
 import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.vrrp.machine.TrackerReading;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -137,6 +140,19 @@ public final class VrrpDriver implements AutoCloseable {
   /** Has addresses wait for this before they are removed. To be called before {@link #apply}. */
   public void connectionReset(ConnectionReset reset) {
     loop.execute(() -> engine.keeper.delayed().resetWith(reset));
+  }
+
+  /**
+   * Sets the keys of the copies of adverts. Prepares them on the caller's thread.
+   *
+   * @param secrets one or two; empty: the key file cannot be used
+   */
+  public void copyKeys(List<byte[]> secrets) {
+    CopyCodec codec = secrets.isEmpty() ? null : new CopyCodec(secrets);
+    long random = new SecureRandom().nextLong();
+    if (!stopping.get()) {
+      loop.execute(() -> engine.copies.useKeys(codec, random));
+    }
   }
 
   /** Why an instance cannot be served, in a sentence; empty: it can. */

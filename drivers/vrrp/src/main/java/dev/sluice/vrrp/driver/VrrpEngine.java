@@ -68,6 +68,7 @@ final class VrrpEngine implements AutoCloseable {
   final MachineSubnets subnets;
   final Announcer announcer;
   final AdvertTransport port;
+  final CopyTransport copies;
   final BfdDownListener bfdDowns;
   final InterfaceFaults faults;
   final TrackerStates readings;
@@ -141,6 +142,7 @@ final class VrrpEngine implements AutoCloseable {
     port =
         new AdvertTransport(
             this, new PacketBuffer(arena, RECEIVE_BYTES), arena.allocate(AdvertEncoder.MAX_PACKET));
+    copies = new CopyTransport(this, arena);
     bfdDowns = new BfdDownListener(loop, listener, arena, lifecycle::woke, this::neighbourAsks);
     faults = new InterfaceFaults(this);
     readings = new TrackerStates(lifecycle, interfaces, listener);
@@ -269,6 +271,7 @@ final class VrrpEngine implements AutoCloseable {
             || desired.instances().stream()
                 .anyMatch(i -> i.timing().fastFailover() || !i.tracking().bfds().isEmpty())
             || desired.syncGroups().stream().anyMatch(g -> !g.tracking().bfds().isEmpty()));
+    copies.configure(desired.copies());
     port.logUnknown(vrrp.adverts().logUnknownVrids());
     LocalIgmp.disable(vrrp.interfaces().disableLocalIgmp(), listener);
     carriers.configure(desired);
@@ -416,6 +419,7 @@ final class VrrpEngine implements AutoCloseable {
   @Override
   public void close() {
     port.close();
+    copies.close();
     bfdDowns.close();
     carriers.close();
     firewall.close();

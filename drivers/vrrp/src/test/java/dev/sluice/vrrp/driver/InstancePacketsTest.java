@@ -31,7 +31,7 @@ class InstancePacketsTest {
   private static @Nullable VrrpCounter judge(InstancePackets sender, InstancePackets peer) {
     MemorySegment packet = MemorySegment.ofArray(new byte[AdvertEncoder.MAX_PACKET]);
     int length =
-        sender.copies().getFirst().packet().write(150, sender.nextIdentification(), null, packet);
+        sender.outgoing().getFirst().packet().write(150, sender.nextIdentification(), null, packet);
     AdvertDecoder decoder = new AdvertDecoder();
     assertThat(decoder.load4(packet, length)).isTrue();
     AdvertCheck check = new AdvertCheck(decoder, Objects.requireNonNull(peer.expected()), true, 0);

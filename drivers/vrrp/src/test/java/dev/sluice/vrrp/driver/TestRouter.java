@@ -95,7 +95,8 @@ final class TestRouter implements AutoCloseable {
                 all.garpGroups(),
                 all.statics(),
                 needs,
-                all.bfdNeighbours()))
+                all.bfdNeighbours(),
+                all.copies()))
         .join();
     return this;
   }

@@ -62,7 +62,9 @@ public sealed interface Cause {
     if (before.state() != VrrpState.MASTER || now.state() != VrrpState.MASTER) {
       return null;
     }
-    if (before.adverts().refused() != 0 && now.adverts().refused() != 0) {
+    if (before.adverts().refused() != 0
+        && now.adverts().refused() != 0
+        && !now.adverts().copies().work()) {
       return new NotSent(now.adverts().refused(), List.of());
     }
     Cause found = null;

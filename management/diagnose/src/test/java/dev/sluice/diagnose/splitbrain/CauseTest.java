@@ -29,6 +29,10 @@ class CauseTest {
   }
 
   static VrrpSnapshot.Instance instance(VrrpState state, boolean unicast, long heard) {
+    return instance(state, new VrrpSnapshot.Adverts(unicast, 0, heard));
+  }
+
+  private static VrrpSnapshot.Instance instance(VrrpState state, VrrpSnapshot.Adverts adverts) {
     return new VrrpSnapshot.Instance(
         "web",
         state,
@@ -54,7 +58,7 @@ class CauseTest {
         List.of(),
         VrrpSnapshot.Election.none(),
         new VrrpSnapshot.Lease(0, false),
-        new VrrpSnapshot.Adverts(unicast, 0, heard));
+        adverts);
   }
 
   private static ReceivedAdvert arrival(
@@ -82,6 +86,18 @@ class CauseTest {
                 instance(VrrpState.MASTER, true, 0),
                 List.of(arrival("eth0", null, 51, VIP))))
         .isInstanceOf(Cause.OtherKind.class);
+  }
+
+  @Test
+  void advertsThatDoNotLeaveCauseNoSecondMasterWhileThePeerGetsCopies() {
+    assertThat(refused(List.of(), List.of(PEER))).isInstanceOf(Cause.NotSent.class);
+    assertThat(refused(List.of(PEER), List.of())).isNull();
+  }
+
+  private static @Nullable Cause refused(List<InetAddress> answering, List<InetAddress> silent) {
+    var copies = new VrrpSnapshot.Copies(null, 8849, answering, silent, List.of());
+    var master = instance(VrrpState.MASTER, new VrrpSnapshot.Adverts(true, Errno.EPERM, 0, copies));
+    return Cause.of(master, master, List.of());
   }
 
   @Test

@@ -47,6 +47,9 @@ final class VrrpProblems {
                       + ": "
                       + a.failure()))
           .forEach(all::add);
+      if (!i.adverts().copies().onlyFrom().isEmpty()) {
+        all.add(filtered(i));
+      }
     }
     all.addAll(TrackerProblems.of(states.instances()));
     for (VrrpSnapshot.Missing missing : states.missing()) {
@@ -79,6 +82,18 @@ final class VrrpProblems {
     return absence != null
         && !absence.refused()
         && Duration.between(fault, absence.since()).abs().compareTo(SAME_CAUSE) > 0;
+  }
+
+  private static Problem filtered(VrrpSnapshot.Instance i) {
+    VrrpSnapshot.Copies copies = i.adverts().copies();
+    return ProblemCode.ADVERTS_FILTERED.of(
+        Subject.of(Subject.Kind.INSTANCE, i.name()),
+        "%s gets the adverts of %s only as copies on UDP port %d: probably a firewall or the network drops IP protocol 112 (VRRP)%s"
+            .formatted(
+                i.name(),
+                String.join(", ", copies.onlyFrom().stream().map(Addresses::text).toList()),
+                copies.port(),
+                i.adverts().unicast() ? "" : " or multicast"));
   }
 
   private static Problem fault(VrrpSnapshot.Instance i) {

@@ -64,9 +64,39 @@ final class VrrpReports {
               i.election().history().stream().map(VrrpReports::transition).toList(),
               i.election().decisions().stream().map(VrrpReports::decision).toList(),
               new VrrpReport.Lease(i.lease().seconds(), i.lease().runs()),
-              since(i.election().standsBackSince())));
+              since(i.election().standsBackSince()),
+              copies(i)));
     }
     return result;
+  }
+
+  private static VrrpReport.@Nullable AdvertCopies copies(VrrpSnapshot.Instance i) {
+    VrrpSnapshot.Copies copies = i.adverts().copies();
+    if (copies.port() == 0) {
+      return null;
+    }
+    String unavailable =
+        switch (copies.obstacle()) {
+          case null -> null;
+          case NO_KEY -> "the cluster's key file has not been read";
+          case NO_SOCKET -> "the instance cannot send adverts";
+          case VIRTUAL_DEVICE ->
+              "with use_vmac or use_ipvlan, copies could hide a fault of that device";
+          case OTHER_NETWORK ->
+              i.adverts().unicast()
+                  ? "connection sync does not use the addresses in unicast_peer"
+                  : "connection sync reaches no director of this site through " + i.interfaceName();
+        };
+    return new VrrpReport.AdvertCopies(
+        copies.port(),
+        unavailable,
+        texts(copies.answering()),
+        texts(copies.silent()),
+        texts(copies.onlyFrom()));
+  }
+
+  private static List<String> texts(List<InetAddress> addresses) {
+    return addresses.stream().map(Addresses::text).toList();
   }
 
   private static InstanceState state(VrrpState state) {

@@ -1,0 +1,135 @@
+package dev.sluice.vrrp.copy;
+
+import dev.sluice.vrrp.copy.CopyMessage.Copy;
+import dev.sluice.vrrp.copy.CopyMessage.Reply;
+import dev.sluice.vrrp.copy.CopyMessage.Request;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which authentic messages of one peer are fresh, without stored state or wall clocks. A
+ * reply to our own recent request proves the peer's present session, and shows how its clock
+ * relates to ours. Only copies of that session count, each once. Used by one thread.
+ */
+public final class CopyChannel {
+  /** The interval of requests, which follow the drift between the clocks. */
+  static final long REQUEST_INTERVAL_NANOS = 1_000_000_000L;
+
+  /** Messages that we cannot use cause requests, but not more often than this. */
+  static final long MIN_REQUEST_GAP_NANOS = 20_000_000L;
+
+  private static final long REPLY_TIMEOUT_NANOS = 1_000_000_000L;
+
+  /** Drift between two replies can make a punctual copy seem this late. */
+  private static final long DRIFT_NANOS = 1_000_000L;
+
+  private final CopySession own;
+  private long requestedAt;
+  private long nextRequestAt;
+
+  /** The clock of the last request that was answered. */
+  private long answeredClock;
+
+  /** The peer's session as its last reply proved it; 0: it has never replied. */
+  private long peerSession;
+
+  private long peerClock;
+
+  /** Added to the peer's clock, gives the time at which a message arrives without any queueing. */
+  private long offset;
+
+  /** The peer's sessions that we last replied to, and last returned from {@link #pollNewPeer}. */
+  private long repliedSession;
+
+  private long reportedSession;
+
+  /** Creates a channel whose first request is due at once. */
+  public CopyChannel(CopySession own, long nowNanos) {
+    this.own = own;
+    answeredClock = own.nextClock(nowNanos);
+    requestedAt = nowNanos - MIN_REQUEST_GAP_NANOS;
+    nextRequestAt = nowNanos;
+  }
+
+  /** When {@link #pollRequest} has the next request. */
+  public long deadlineNanos() {
+    return nextRequestAt;
+  }
+
+  /** The request to send now; null: none is due. */
+  public @Nullable Request pollRequest(long nowNanos) {
+    if (nowNanos < nextRequestAt) {
+      return null;
+    }
+    requestedAt = nowNanos;
+    nextRequestAt = nowNanos + REQUEST_INTERVAL_NANOS;
+    return new Request(own.id(), own.nextClock(nowNanos));
+  }
+
+  private void requestSoon() {
+    nextRequestAt = Math.min(nextRequestAt, requestedAt + MIN_REQUEST_GAP_NANOS);
+  }
+
+  /** Returns the reply to send. It is harmless to answer a replayed request. */
+  public Reply onRequest(Request request, long nowNanos) {
+    if (request.session() != peerSession) {
+      requestSoon();
+    }
+    repliedSession = request.session();
+    return new Reply(own.id(), own.nextClock(nowNanos), request.session(), request.clock());
+  }
+
+  /** Takes the peer's session and clock from a reply, unless that is late or replayed. */
+  public void onReply(Reply reply, long arrivedNanos) {
+    if (reply.requestSession() != own.id()
+        || reply.requestClock() <= answeredClock
+        || arrivedNanos - reply.requestClock() > REPLY_TIMEOUT_NANOS) {
+      return;
+    }
+    answeredClock = reply.requestClock();
+    peerClock = reply.session() == peerSession ? Math.max(peerClock, reply.clock()) : reply.clock();
+    peerSession = reply.session();
+    offset = arrivedNanos - reply.clock();
+  }
+
+  /**
+   * Checks a copy (V-92, V-93).
+   *
+   * @param maxDelayNanos a copy that was delayed for longer is dropped
+   * @return when it would have arrived without any delay; empty: it is to be dropped
+   */
+  public OptionalLong onCopy(Copy copy, long arrivedNanos, long maxDelayNanos) {
+    if (copy.session() != peerSession) {
+      requestSoon();
+      return OptionalLong.empty();
+    }
+    if (copy.clock() <= peerClock) {
+      return OptionalLong.empty();
+    }
+    peerClock = copy.clock();
+    offset = Math.min(offset, arrivedNanos - copy.clock());
+    long dueAt = Math.min(arrivedNanos, copy.clock() + offset + DRIFT_NANOS);
+    if (arrivedNanos - dueAt > maxDelayNanos) {
+      requestSoon(); // The peer's clock may have stopped for a while, as in a paused VM.
+      return OptionalLong.empty();
+    }
+    return OptionalLong.of(dueAt);
+  }
+
+  /**
+   * Returns true once for each process of the peer, when that begins to accept our copies. It has
+   * dropped the earlier ones.
+   */
+  public boolean pollNewPeer() {
+    if (repliedSession != peerSession || reportedSession == peerSession) {
+      return false;
+    }
+    reportedSession = peerSession;
+    return true;
+  }
+
+  /** Whether the peer has answered one of the last few requests. */
+  public boolean isAnswering(long nowNanos) {
+    return peerSession != 0 && nowNanos - answeredClock < 3 * REQUEST_INTERVAL_NANOS;
+  }
+}

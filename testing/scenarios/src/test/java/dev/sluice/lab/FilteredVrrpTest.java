@@ -1,0 +1,171 @@
+package dev.sluice.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Severity;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.Isolated;
+
+/** A cluster with the default timers and steady clients, behind a filter for either advert path. */
+@Tag("netns")
+@Tag("xdp")
+@Tag("rest")
+@Isolated("it measures takeovers, and a master without a processor for 0.8 s loses its address")
+@ExtendWith(LabExtension.class)
+class FilteredVrrpTest {
+  private static final String VIP = "192.0.2.10";
+  private static final String VRRP = "meta l4proto 112";
+
+  /** Three advert intervals and the skew are below this. */
+  private static final Duration TAKEOVER = Duration.ofSeconds(1);
+
+  private Lab lab;
+  private Segment lan;
+  private Path key;
+  private Director lb1;
+  private Director lb2;
+  private Probe probe;
+  private long cutAt;
+
+  @BeforeEach
+  void needsTools() {
+    Requirements.tool("nft", "nftables");
+  }
+
+  @Test
+  void aFilterForVrrpCausesNoSecondMaster(Lab lab) {
+    build(lab);
+    startPairAndClients();
+    var problems = new LiveProblems(lb2);
+    drop(lb2, "input", VRRP);
+    Problem notice = problems.awaitRaised(ProblemCode.ADVERTS_FILTERED, "IP protocol 112");
+    assertThat(lb2.verb("why", "instance", "web").out()).contains("only the copies arrive");
+    assertThat(lb2.verb("doctor").out()).contains("depends on their copies");
+    lb2.host().exec("nft", "delete table inet f");
+    problems.awaitEnded(notice);
+
+    for (Director director : List.of(lb1, lb2)) {
+      drop(director, "input", VRRP);
+      drop(director, "output", VRRP);
+    }
+    for (String step : List.of("--add", "--drop-old")) {
+      lb1.host().exec(Requirements.launcher().toString(), "sync-key", step, key.toString());
+      for (Director director : List.of(lb1, lb2)) {
+        director.verb("reload").orThrow();
+        awaitCopies(lb2);
+      }
+    }
+    awaitPair();
+    assertThat(counter(lb2, "became_master")).isZero();
+    assertOnlyNotices(lb1);
+
+    lb1.verb("switchover", "web").orThrow();
+    awaitCopies(lb1);
+    lb1.verb("switchover", "web", "--back").orThrow();
+    awaitPair();
+
+    lb1.process().terminate(Lab.PATIENCE);
+    assertThat(lb2.holds(VIP)).isTrue();
+    lb1.start();
+    awaitPair();
+    assertThat(counter(lb1, "became_master")).isOne();
+    assertThat(counter(lb2, "became_master")).isEqualTo(2);
+
+    lb2.process().kill();
+    lb2.start();
+    awaitCopies(lb2);
+    awaitPair();
+    assertThat(counter(lb2, "became_master")).isZero();
+
+    assertThat(cutPower()).as("%s", lab.logs(60)).isEmpty();
+  }
+
+  @Test
+  void neitherDoesAFilterForTheUdpPort(Lab lab) {
+    build(lab);
+    drop(lb1, "input", "udp dport 8849");
+    drop(lb2, "input", "udp dport 8849");
+    startPairAndClients();
+    assertThat(lb2.verb("why", "instance", "web").out()).contains("no answer from 192.0.2.11");
+    assertThat(counter(lb2, "became_master")).isZero();
+    assertThat(counter(lb2, "copy_used")).isZero();
+    // Without records, the backup does not know the connections of the last scan interval.
+    assertThat(cutPower()).allMatch(failed -> Math.abs(failed.startNanos() - cutAt) < 200_000_000L);
+  }
+
+  private void build(Lab in) {
+    lab = in;
+    lan = lab.segment("lan");
+    for (int n = 1; n <= 2; n++) {
+      WebServer.start(lan.join(lab.host("web" + n), "192.0.2.2" + n + "/24").hideVip(VIP), 80, 0);
+    }
+    key = lab.folder("key").resolve("sync.key");
+    SyncKey.writeTo(key);
+    String file = ClusterPairTest.FILE.replace("/etc/sluice/sync.key", key.toString());
+    lb1 = Director.of(lan.join(lab.host("lb1"), "192.0.2.11/24"), Requirements.sluice(), file);
+    lb2 = Director.of(lan.join(lab.host("lb2"), "192.0.2.12/24"), Requirements.sluice(), file);
+  }
+
+  private void startPairAndClients() {
+    lb1.start().awaitMaster("web", VIP);
+    lb2.start();
+    awaitPair();
+    Host client = lan.join(lab.host("client"), "192.0.2.9/24");
+    probe = Probe.start(client, new Probe.Plan(VIP, 80, "/", 20, 10_000, 0));
+    probe.awaitAnswers(20, Lab.PATIENCE);
+  }
+
+  private void awaitPair() {
+    lb1.awaitMaster("web", VIP);
+    lb2.awaitBackupOf("web", "192.0.2.11");
+    for (Director director : List.of(lb1, lb2)) {
+      director.awaitInStep();
+      director.awaitReal("192.0.2.21", "up");
+      director.awaitReal("192.0.2.22", "up");
+    }
+  }
+
+  private static void drop(Director director, String hook, String match) {
+    Host host = director.host();
+    host.exec("nft", "add table inet f");
+    host.exec("nft", "add chain inet f %1$s { type filter hook %1$s priority 0; }".formatted(hook));
+    host.exec("nft", "add rule inet f %s %s drop".formatted(hook, match));
+  }
+
+  private static long counter(Director director, String name) {
+    return director.vrrp("web").get("counters").get(name).number();
+  }
+
+  /** Waits for longer than a backup would wait for a silent master. */
+  private void awaitCopies(Director backup) {
+    long enough = Math.max(0, counter(backup, "copy_used")) + 5;
+    lab.await("copies to arrive", () -> counter(backup, "copy_used") >= enough);
+  }
+
+  private static void assertOnlyNotices(Director director) {
+    assertThat(new LiveProblems(director).all()).allMatch(p -> p.severity() == Severity.NOTICE);
+  }
+
+  /** Returns the requests that have failed since the start. */
+  private List<Probe.Sample> cutPower() {
+    lan.isolate(lb1.host());
+    cutAt = System.nanoTime();
+    Instant cut = Instant.now();
+    lab.await("lb2 to take over", () -> lb2.vrrpState("web").equals("MASTER"));
+    Duration took = Duration.between(cut, Instant.parse(lb2.vrrp("web").get("since").text()));
+    probe.awaitAnswers(100, Lab.PATIENCE);
+    List<Probe.Sample> samples = probe.awaitOutcomes(Lab.PATIENCE);
+    System.out.printf("takeover after %d ms, %d requests%n", took.toMillis(), samples.size());
+    assertThat(took).isLessThan(TAKEOVER);
+    return samples.stream().filter(sample -> !sample.ok()).toList();
+  }
+}
