@@ -86,6 +86,10 @@ public final class Cluster {
     return from.linked() && to.linked() && reach.adverts(from, to, link);
   }
 
+  boolean filtersProtocol(Machine from, Machine to) {
+    return reach.filtersProtocol(from, to);
+  }
+
   boolean carriesRecords(Machine from, Machine to) {
     return carries(from, to) && reach.records();
   }

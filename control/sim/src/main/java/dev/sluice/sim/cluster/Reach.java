@@ -18,6 +18,11 @@ public interface Reach {
     return machines(from, to);
   }
 
+  /** Whether a firewall drops IP protocol 112, so that only the copies of adverts can arrive. */
+  default boolean filtersProtocol(Machine from, Machine to) {
+    return false;
+  }
+
   /** Whether a real server, or another host that is no director, answers this machine. */
   boolean server(Machine from, InetAddress server);
 

@@ -8,6 +8,7 @@ import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpHolds;
 import dev.sluice.vrrp.VrrpListener;
 import dev.sluice.vrrp.VrrpStatus;
+import dev.sluice.vrrp.copy.CopySettings;
 import dev.sluice.vrrp.lifecycle.InstanceHost;
 import dev.sluice.vrrp.lifecycle.InstanceIdentity;
 import dev.sluice.vrrp.lifecycle.RouterPlan;
@@ -44,6 +45,7 @@ final class VrrpThread implements InstanceHost<SimulatedInstance>, VrrpListener 
   private final Queue<Advert> socket = new ArrayDeque<>();
   private final long startedNanos;
   private boolean configured;
+  private CopySettings copies = CopySettings.NONE;
 
   /** {@code arrivedNanos}: the kernel's time stamp, on the receiver's clock. */
   private record Advert(
@@ -95,6 +97,7 @@ final class VrrpThread implements InstanceHost<SimulatedInstance>, VrrpListener 
     VrrpDesired desired = VrrpDesired.of(wanted.configuration(), wanted.planeNeeds());
     long earliest = startedNanos + desired.startupDelay().toNanos();
     thread.post(() -> {
+      copies = desired.copies();
       addresses.reload(() -> lifecycle.apply(RouterPlan.of(desired), earliest));
       lifecycle.revision(wanted.revision());
     });
@@ -254,6 +257,7 @@ final class VrrpThread implements InstanceHost<SimulatedInstance>, VrrpListener 
       if (to != machine
           && isAttached(instance)
           && cluster.carries(machine, to, sender.port().link())
+          && (!cluster.filtersProtocol(machine, to) || carriesCopy(sender, to))
           && !cluster.losesAdvert()) {
         cluster.transmit(
             machine,
@@ -267,6 +271,24 @@ final class VrrpThread implements InstanceHost<SimulatedInstance>, VrrpListener 
       }
     }
     return true;
+  }
+
+  /** Copies use the port of the records. The simulator leaves out their keys and sessions. */
+  private boolean carriesCopy(SimulatedInstance.Endpoint sender, Machine to) {
+    Daemon theirs = to.daemon();
+    return theirs != null
+        && machine.cluster.carriesRecords(machine, to)
+        && theirs.vrrp.instances.values().stream()
+            .map(instance -> instance.endpoint)
+            .anyMatch(receiver ->
+                sender.reaches(receiver)
+                    && exchangesCopies(sender, receiver)
+                    && theirs.vrrp.exchangesCopies(receiver, sender));
+  }
+
+  private boolean exchangesCopies(SimulatedInstance.Endpoint own, SimulatedInstance.Endpoint peer) {
+    InetAddress address = peer.port().source();
+    return copies.peersOf(own.config(), address::equals).contains(address);
   }
 
   private void arrive(Machine from, SimulatedInstance.Endpoint sender, int priority) {

@@ -26,6 +26,9 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
   /** The detail of a {@link Kind#LEFT_OUT} that ends with a copy and a reload. */
   public static final int BY_HAND = 1;
 
+  /** The detail of a {@link Kind#PROTOCOL_FILTERED} that lets the director's own adverts leave. */
+  public static final int INCOMING = 1;
+
   /** How long before the kill of an {@link #UPGRADE} that handover is ordered. */
   public static final long HANDOVER_NANOS = 10 * Time.SECOND;
 
@@ -54,7 +57,13 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
     PARTITION("the directors up to D are cut off from the others", "the partition after D heals"),
     /** Each side keeps one of the clients' two gateways. */
     SPLIT("the network splits after D", "the split after D heals"),
+    /** The copies of adverts are lost, too, as if connection sync used another network. */
     ADVERTS_FILTERED("a filter after D drops VRRP and BFD", "the filter for VRRP after D is gone"),
+    /**
+     * Adverts that have copies still arrive, so it excuses nothing. The detail is 0 or {@link
+     * #INCOMING}.
+     */
+    PROTOCOL_FILTERED("a firewall on D drops IP protocol 112X", "D lets IP protocol 112 pass"),
     SYNC_FILTERED("a filter after D drops connection sync", "the filter for sync after D is gone"),
     /** The detail is the other director. */
     ONE_WAY("packets from D to X are lost", "packets from D reach X again"),
@@ -220,6 +229,12 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
     return kind != Kind.SYNC_FILTERED && drops(sender, receiver);
   }
 
+  /** Whether it drops the adverts themselves, and nothing else. */
+  public boolean filtersProtocol(int sender, int receiver) {
+    return kind == Kind.PROTOCOL_FILTERED
+        && (director == receiver || (director == sender && detail != INCOMING));
+  }
+
   private boolean drops(int sender, int receiver) {
     return switch (kind) {
       case CABLE, ISOLATION -> director == sender || director == receiver;
@@ -248,6 +263,7 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
     String x =
         switch (kind) {
           case ONE_WAY -> Layout.name(detail);
+          case PROTOCOL_FILTERED -> detail == INCOMING ? " that comes in" : "";
           case LEFT_OUT -> detail == BY_HAND ? " by hand" : "";
           case KILL -> isUpgrade() ? " for an upgrade" : "";
           case POWER_CUT -> losesDisk() ? " and its disk" : "";

@@ -117,7 +117,14 @@ final class FaultInjector {
       case DISK_FULL -> machine.diskFull(on);
       case CLOCK_STEP -> machine.stepWallClock(fault.detail() * (begins ? 1000L : -1000L));
       case SWITCHOVER, DRAIN, DRAIN_SITE -> order(machine, fault, begins);
-      case ISOLATION, UPLINK, PARTITION, SPLIT, ADVERTS_FILTERED, SYNC_FILTERED, ONE_WAY -> {}
+      case ISOLATION,
+          UPLINK,
+          PARTITION,
+          SPLIT,
+          ADVERTS_FILTERED,
+          PROTOCOL_FILTERED,
+          SYNC_FILTERED,
+          ONE_WAY -> {}
       case SERVER_DIES, BLIND, SERVER_SHUTS_DOWN, CLIENTS_LEAVE -> {}
       case DRAIN_SERVER,
           MAINTAIN_SERVER,

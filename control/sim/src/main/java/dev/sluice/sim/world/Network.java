@@ -79,6 +79,16 @@ public final class Network implements Reach {
   }
 
   @Override
+  public boolean filtersProtocol(Machine from, Machine to) {
+    for (Fault fault : active) {
+      if (fault.filtersProtocol(from.index(), to.index())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  @Override
   public boolean server(Machine from, InetAddress server) {
     return active.isEmpty()
         || reached.computeIfAbsent(

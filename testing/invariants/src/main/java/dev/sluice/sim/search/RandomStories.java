@@ -6,6 +6,7 @@ import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Layout.Option;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
@@ -68,7 +69,35 @@ public final class RandomStories {
   /** Always the same story for a seed. */
   public static Story of(long seed) {
     Story plain = withMissedRollout(new RandomStories(seed).story(seed));
-    return withSlowWorld(withFilteredRecords(withRedispatch(plain)));
+    return withFilteredProtocol(withSlowWorld(withFilteredRecords(withRedispatch(plain))));
+  }
+
+  /**
+   * Draws from a stream of its own. A firewall drops IP protocol 112 in some stories whose adverts
+   * have copies. If the sync port were closed too, that would be {@code ADVERTS_FILTERED}.
+   */
+  private static Story withFilteredProtocol(Story story) {
+    var random = new SplittableRandom(story.seed() + 112).split();
+    Layout layout = story.layout();
+    if (!layout.usesVrrp()
+        || !layout.has(Option.CONNECTION_SYNC)
+        || layout.has(Option.NO_RECORDS)
+        || layout.has(Option.VIRTUAL_MAC)
+        || story.faults().stream().anyMatch(fault -> fault.kind() == Fault.Kind.SYNC_FILTERED)
+        || story.faults().isEmpty()
+        || random.nextInt(100) >= 25) {
+      return story;
+    }
+    long firstFault = story.faults().stream().mapToLong(Fault::from).min().orElseThrow();
+    List<Fault> faults = new ArrayList<>(story.faults());
+    faults.add(
+        new Fault(
+            Fault.Kind.PROTOCOL_FILTERED,
+            random.nextInt(layout.directors()),
+            random.nextBoolean() ? Fault.INCOMING : 0,
+            random.nextBoolean() ? 0 : random.nextLong(firstFault + 1),
+            Time.NEVER));
+    return story.with(faults);
   }
 
   /** Draws from a stream of its own. Some directors miss a rollout while they are away. */
