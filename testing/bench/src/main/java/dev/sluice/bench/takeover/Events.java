@@ -67,6 +67,7 @@ final class Events {
     String server = ClusterFile.serverName(subject);
     switch (step.action()) {
       case COLD_START -> {
+        switchOff(pair.backup, 2);
         director.start();
         await("lb1 to take the VIPs", () -> pair.holdsAll(director));
       }
@@ -110,12 +111,9 @@ final class Events {
       begin(Condition.DIRECTOR_CUT_OFF);
     }
     if (absence == Action.POWER_CUT) {
-      int local = ServerFarm.idOf(step.subject(), true);
-      timeline.begin(Condition.SERVER_DOWN, local, System.nanoTime());
-      network.isolate(director.host());
-      servers.kill(local, true);
-      director.process().signal("TERM");
-    } else if (absence == Action.KILL) {
+      switchOff(director, step.subject());
+    }
+    if (absence == Action.KILL) {
       director.process().kill();
     } else {
       director.process().signal("TERM");
@@ -128,8 +126,21 @@ final class Events {
     await("the daemon to end", () -> !director.process().alive());
   }
 
+  /** Silences a director's machine, and ends the server on it. */
+  private void switchOff(Director director, int number) {
+    int local = ServerFarm.idOf(number, true);
+    timeline.begin(Condition.SERVER_DOWN, local, System.nanoTime());
+    network.isolate(director.host());
+    servers.kill(local, true);
+  }
+
   private void restore(Director director, int subject) {
-    if (absence == Action.POWER_CUT) {
+    if (absence == Action.POWER_CUT || absence == Action.COLD_START) {
+      // A stop leaves the VIPs of a director's own server on its loopback, but a boot does not.
+      for (Family family : network.families) {
+        String vips = family.withLength(family.front + 0);
+        director.host().ip(family.option(), "addr", "flush", "dev", "lo", "to", vips);
+      }
       network.readmit(director.host());
       servers.start(ServerFarm.idOf(subject, true));
     }
