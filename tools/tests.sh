@@ -265,8 +265,8 @@ run_selected() {
   fi
   lock_tests
   case $module in */scenarios | */plane-xdp) fetch_test_tools || true ;; esac
-  # The scenarios start ./sluice.
-  if [ "$module" = testing/scenarios ]; then
+  # These start ./sluice.
+  if [ "$module" = testing/scenarios ] || [ "$module" = testing/bench ]; then
     build_if_stale tested
     await_caches
   fi

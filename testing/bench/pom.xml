@@ -9,6 +9,11 @@
   </parent>
   <artifactId>sluice-bench</artifactId>
 
+  <properties>
+    <!-- PairwiseTest keeps both processors busy: no other module is tested meanwhile. -->
+    <skipTests>${skip.exclusive}</skipTests>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.sluice</groupId>

@@ -44,6 +44,11 @@ class SeriesTest {
   }
 
   @Test
+  void theSliceOfTheSecondTierHasEveryEvent() {
+    assertThat(steps(PairwiseTest.SLICE)).extracting(Step::action).contains(Action.values());
+  }
+
+  @Test
   void onlyNarrowsTheFeaturesAndEventsThatItNames() {
     var selection = new Selection(List.of("nat", "kill"));
     assertThat(first(1).services(selection))
