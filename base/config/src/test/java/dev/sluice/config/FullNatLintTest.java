@@ -158,4 +158,22 @@ final class FullNatLintTest {
     assertThat(codes(twoVips + direct + service("FNAT", "TCP", "local_address 198.51.100.1")))
         .contains("local-address-on-server");
   }
+
+  @Test
+  void aFirewallMarkNeedsNoProtocolLineForTheSynProxy() {
+    String text =
+        """
+        virtual_server fwmark 7 {
+          lb_algo rr
+          lb_kind NAT
+          syn_proxy on
+          match destination 198.51.100.1 protocol tcp port 80
+          real_server 10.0.0.1 80 {
+            TCP_CHECK {
+            }
+          }
+        }
+        """;
+    assertThat(codes(text)).doesNotContain("syn-proxy");
+  }
 }

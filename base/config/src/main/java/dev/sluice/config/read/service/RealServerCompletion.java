@@ -190,7 +190,7 @@ final class RealServerCompletion {
     // Where clients come with a PROXY header, the server takes nobody without one.
     boolean header =
         method == ForwardingMethod.FULLNAT
-            && b.get(PROTOCOL) == Protocol.TCP
+            && (b.get(PROTOCOL) == Protocol.TCP || b.matchesTcp())
             && b.get(PROXY_PROTOCOL).isHeader();
     return new CheckTarget(
         server,

@@ -1,10 +1,8 @@
 package dev.sluice.config.read.service;
 
-import static dev.sluice.config.read.service.ServiceKeywords.PROTOCOL;
 
 import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.Forwarding;
-import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer.SorryServer;
 import dev.sluice.config.table.Args;
@@ -81,7 +79,7 @@ final class SynProxies {
     if (!b.get(SYN_PROXY).wanted()) {
       return SynProxy.OFF;
     }
-    if (b.get(PROTOCOL) != Protocol.TCP) {
+    if (!b.carriesTcp()) {
       diagnostics.lint(
           b.at(SYN_PROXY),
           "syn-proxy",

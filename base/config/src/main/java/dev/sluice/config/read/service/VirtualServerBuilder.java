@@ -1,5 +1,6 @@
 package dev.sluice.config.read.service;
 
+import static dev.sluice.config.read.service.ServiceKeywords.MATCH;
 import static dev.sluice.config.read.service.ServiceKeywords.LB_ALGO;
 import static dev.sluice.config.read.service.ServiceKeywords.PROTOCOL;
 
@@ -58,6 +59,11 @@ public final class VirtualServerBuilder extends BlockValues {
   /** A service by firewall mark needs no protocol. */
   boolean carriesTcp() {
     return get(PROTOCOL, Protocol.TCP) == Protocol.TCP;
+  }
+
+  /** Whether a {@code match} line of a service by firewall mark names TCP. */
+  boolean matchesTcp() {
+    return all(MATCH).stream().anyMatch(match -> match.protocol() == Protocol.TCP);
   }
 
   /** keepalived's way to name it in messages. */
