@@ -17,6 +17,7 @@ import java.util.regex.Pattern;
 public record IneffectiveRule(String fact, String remedy) {
   private static final Pattern PORTS =
       Pattern.compile("(?:\\bdport |--dports? )(\\{[^}]*\\}|[\\d,:-]+)");
+  private static final Pattern SOURCE_PORTS = Pattern.compile("\\bsports? ");
   private static final Pattern RANGE = Pattern.compile("(\\d+)(?:[-:](\\d+))?");
   private static final Pattern TARGET =
       Pattern.compile(
@@ -58,7 +59,7 @@ public record IneffectiveRule(String fact, String remedy) {
   public static Optional<IneffectiveRule> of(
       FirewallRule rule, InetAddress vip, Set<Integer> ports) {
     // Answers to connections from the address come back by conntrack.
-    if (!rule.names(vip) || rule.changesSource()) {
+    if (!rule.names(vip) || rule.changesSource() || isForReplies(rule)) {
       return Optional.empty();
     }
     String named =
@@ -85,6 +86,18 @@ public record IneffectiveRule(String fact, String remedy) {
                 named + "packets of a virtual server bypass the firewall",
                 "write 'allow NET' or 'deny NET' into its virtual_server"))
         : Optional.empty();
+  }
+
+  /**
+   * Whether the rule selects packets by their source port alone, as a server on the director does
+   * to drop its TCP resets. Such a rule is not meant for the requests of clients.
+   */
+  private static boolean isForReplies(FirewallRule rule) {
+    String text = rule.text();
+    return SOURCE_PORTS.matcher(text).find()
+        && !PORTS.matcher(text).find()
+        && !text.contains("daddr ")
+        && !text.contains(" -d ");
   }
 
   /**

@@ -44,6 +44,13 @@ class IneffectiveRuleTest {
   }
 
   @Test
+  void aRuleForTheRepliesOfAServerOnTheDirectorIsNotReported() {
+    assertThat(judged("ip saddr 198.51.100.100 tcp sport 80 tcp flags & 0x4 == 0x4 drop", 80))
+        .isEmpty();
+    assertThat(judged("ip daddr 198.51.100.100 udp sport 123 drop", 80)).isPresent();
+  }
+
+  @Test
   void callsUnderTheAddressComeBack() {
     assertThat(judged("ip saddr 192.0.2.0/24 oifname \"eth0\" snat to 198.51.100.100", 5060))
         .isEmpty();
