@@ -6,6 +6,7 @@
 #ifndef SLUICE_HOOK_SYN_PROXY_H
 #define SLUICE_HOOK_SYN_PROXY_H
 
+#include "../stages/stale_entry.h"
 #include "../stages/syn_proxy.h"
 #include "../stages/trace.h"
 
@@ -40,7 +41,7 @@ static __always_inline int hook_cookie(HOOK_CTX *ctx, __u32 family)
 	struct segment *s = h ? read_segment(ctx, h->l4) : 0;
 	struct draft *d = s ? begin_draft(ctx, family, h->l3) : 0;
 	__u32 verdict;
-	int complete;
+	int complete, proven;
 
 	if (!d)
 		return HOOK_DROP;
@@ -55,7 +56,8 @@ static __always_inline int hook_cookie(HOOK_CTX *ctx, __u32 family)
 		trace_end(VERDICT_PROXIED);
 		return hook_back(ctx);
 	}
-	if (h->event == EV_ACK && accept_cookie(d, s, family)) {
+	proven = h->event == EV_ACK && accept_cookie(d, s, family);
+	if (finish_cookie_check(d, family, proven) || proven) {
 		hook_call(ctx, family == FAMILY_IPV6 ? PROGRAM_IPV6 : PROGRAM_IPV4);
 		return HOOK_DROP;
 	}

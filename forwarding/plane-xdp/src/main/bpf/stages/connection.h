@@ -5,7 +5,7 @@
  * in:       service, client address and port, event
  * out:      real, real_number; the entry's state and time
  * maps:     conns, embryos, locks, loads, reals (read), services, pool, traffic
- * verdicts: no_connection, awaited, removed, no_service, no_server, collision, contended, broken
+ * verdicts: no_connection, awaited, proxied, removed, no_service, no_server, collision, contended, broken
  *
  * Looks for the flow's entry in both tables; without one, open.h makes it.
  */
@@ -15,6 +15,7 @@
 #include "../include/cursor.h"
 #include "../include/maps.h"
 #include "connection_log.h"
+#include "headers.h"
 #include "open.h"
 #include "redispatch.h"
 #include "second_connection.h"
@@ -135,7 +136,8 @@ static __always_inline int is_stale_handshake(struct opening *o, struct conn *c,
 
 /*
  * The client may have used its port again at the director whose connections are awaited, and got another server or
- * local port. Its segments would renew the closed entry, which would then look newer than that director's copy.
+ * local port. The segments of both sides would renew the closed entry, which would then look newer than that
+ * director's copy.
  */
 static __always_inline int is_stale_end(struct opening *o, struct conn *c, __u32 meta)
 {
@@ -159,6 +161,31 @@ static __always_inline int follow_request(struct opening *o, enum table table, s
 	if (config.features & FEATURE_REDISPATCH && is_half_open(state_of(meta)) && o->event == EV_ACK &&
 	    is_watched(meta & REAL_MASK))
 		watch_completion(meta & REAL_MASK, o->flow.now);
+	return 1;
+}
+
+/*
+ * Is the SYN proxy to check this ACK for a cookie, although its flow has an entry? An entry that has not ended can be
+ * stale only shortly after another director has served the client.
+ */
+__noinline int may_answer_cookie(struct opening *o, __u32 state)
+{
+	struct service *service = o ? AT(services, o->flow.service) : 0;
+	struct proof *proof = proof_space();
+	struct headers *h = head_space();
+
+	if (!service || !proof || !h || !(service->flags & SERVICE_PROXIED) || h->ip_bytes != h->above ||
+	    is_proven(&o->flow))
+		return 0;
+	if (proof->check == CHECK_ENTRY_STAYS && proof->asked == o->flow.key) {
+		proof->check = CHECK_NONE;
+		return 0;
+	}
+	if (state != ST_TIME_WAIT && state != ST_CLOSE && !is_migrating() && !are_peers_opening(o->flow.now))
+		return 0;
+	ask_client(&o->flow);
+	proof->check = CHECK_REQUESTED;
+	proof->own_port = o->own_port;
 	return 1;
 }
 
@@ -199,6 +226,9 @@ __noinline int find_flow(struct opening *o)
 			continue;
 		if (!is_usable(c, meta, o->event, o->flow.now))
 			return FLOW_OPENS;
+		if (!ASKS && config.features & FEATURE_FULL && o->event == EV_ACK && o->protocol == IPPROTO_TCP &&
+		    may_answer_cookie(o, state_of(meta)))
+			return -VERDICT_PROXIED;
 		number = meta & REAL_MASK;
 		real = AT(reals, number);
 		if (!real || real->flags & REAL_REMOVED || (is_leaving(o, real) && !is_spared(o)))
@@ -297,6 +327,7 @@ static __always_inline void describe_opening(struct opening *o, struct packet *p
 		.event = p->event,
 		.protocol = p->protocol,
 		.answers = p->answers,
+		.own_port = p->own_port,
 	};
 	o->destination = destination_of(p);
 	if (is_ipv6(p)) {

@@ -68,6 +68,22 @@ static __always_inline __u32 slack_for_other_connection(const struct migrated_co
 	return h->kind == MIGRATED_UNDATED ? config.settle : config.settle / 16;
 }
 
+static __always_inline int is_served_elsewhere(struct conn *c)
+{
+	struct service *service = AT(services, READ(c->key) >> SERVICE_SHIFT);
+
+	return service && READ(service->elsewhere);
+}
+
+/*
+ * Has the client just opened a connection at this director? The entry's time is then that of the handshake, so a copy
+ * that is older belongs to the client's previous connection, even if both went to the same server.
+ */
+static __always_inline int is_opened_here(struct conn *c, __u32 meta)
+{
+	return (is_young(state_of(meta)) || is_half_open(state_of(meta))) && !is_served_elsewhere(c);
+}
+
 /* 0: this table has an entry of the flow that is as new; an older one is deleted. */
 static __always_inline int gives_way(enum table table, struct flow *f, const struct migrated_conn *h, __u32 slack)
 {
@@ -76,7 +92,8 @@ static __always_inline int gives_way(enum table table, struct flow *f, const str
 
 	if (!c)
 		return 1;
-	if (slack && (meta & REAL_MASK) != h->real && !is_template(h->state))
+	if (slack && !is_template(h->state) &&
+	    ((meta & REAL_MASK) != h->real || (!is_active(h->state) && is_opened_here(c, meta))))
 		slack = slack_for_other_connection(h);
 	if ((__s32)(f->since + slack - READ(c->seen)) <= 0 && !is_orphan(c, meta, f->now))
 		return 0;
@@ -209,12 +226,33 @@ static __always_inline int claim_migrated(struct flow *f, const struct migrated_
 	return room != ROOM_NONE && claim_conn(f, h->real, h->state | PLACED | COPIED) ? room : ROOM_NONE;
 }
 
+/*
+ * Deletes the entry of a locked flow if a peer's handshake with another server or local port came after it began. That
+ * connection has ended unreported, for example at a master whose daemon is dead, and the client has used its port
+ * again. After a takeover the new connection's packets may have renewed the entry already, so its last packet is no
+ * measure: an entry that is no longer young began at least half a second before.
+ */
+__noinline int delete_earlier_connection(struct flow *f, __u32 real, __u32 other_port)
+{
+	__u32 meta, began;
+	struct conn *c = f ? find_conn(MAIN, f, &meta) : 0;
+
+	if (!f || !c || (!other_port && (meta & REAL_MASK) == real))
+		return 0;
+	began = READ(c->seen) - (is_young(state_of(meta)) ? 0 : config.settle);
+	if ((__s32)(f->since - began) > (__s32)(config.settle / 16))
+		delete_conn(c, f->key);
+	return 0;
+}
+
 /* Enters the flow, which is locked, unless what is here is as new. other_port: than the entry has. An enum room. */
 static __always_inline int enter_migrated(struct flow *f, const struct migrated_conn *h, int other_port)
 {
 	__u32 slack = !is_peers_copy(h) ? 0 : other_port ? slack_for_other_connection(h) : config.settle;
 	int room;
 
+	if (h->kind == MIGRATED_RECORDED && !is_template(h->state))
+		delete_earlier_connection(f, h->real, other_port);
 	if (is_handshake(h) && is_known(f, h))
 		return ROOM_MADE;
 	if (!gives_way(MAIN, f, h, slack) || !gives_way(EMBRYONIC, f, h, slack))

@@ -34,6 +34,8 @@ __noinline int is_reply_of(struct opening *o, __u32 number, __u32 service)
 	now = o->flow.now;
 	c = find_conn(MAIN, &o->flow, &meta);
 	if (c && (meta & REAL_MASK) == number && !is_expired(meta, now - READ(c->seen))) {
+		if (is_stale_end(o, c, meta))
+			return 0;
 		follow(c, meta, o->event, now, has_states(o->protocol), SIDE_SERVER);
 		return 1;
 	}

@@ -12,6 +12,13 @@
 
 #include "table.h"
 
+/* How far the cookie of an ACK has been checked although its flow has an entry: stale_entry.h. */
+enum cookie_check {
+	CHECK_NONE,
+	CHECK_REQUESTED,
+	CHECK_ENTRY_STAYS, /* the ACK passes through the stages once more, as a segment of that entry */
+};
+
 struct proof {
 	__u64 asked; /* the flow whose client is to prove itself */
 	__u64 key;   /* and the one whose client has; 0: nobody */
@@ -21,7 +28,9 @@ struct proof {
 	__u32 first; /* the client's sequence number behind its SYN */
 	__u16 window;
 	__u8 offer;
-	__u8 spare[5];
+	__u8 check; /* enum cookie_check */
+	__u8 own_port; /* of that ACK, as in struct packet */
+	__u8 spare[3];
 };
 
 /* 0 -> a processor has one packet at a time. */
@@ -50,6 +59,7 @@ static __always_inline void ask_client(struct flow *f)
 		return;
 	proof->asked = f->key;
 	proof->key = 0;
+	proof->check = CHECK_NONE;
 	proof->now = f->now;
 }
 

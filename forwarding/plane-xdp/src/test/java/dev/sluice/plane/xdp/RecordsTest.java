@@ -388,7 +388,7 @@ class RecordsTest {
       byte[] _ = r.forward(r.backup, r.request(1, ACK, 501));
 
       r.backup.plane.setClock(1003);
-      var _ = r.backup.plane.connectionStore().enter(records);
+      var _ = r.backup.plane.connectionStore().enter(older(records, 300));
       assertThat(r.send(r.backup, r.request(1, ACK, 501)).server()).isEqualTo(own);
       assertThat(states(r.backup)).containsExactly("ESTABLISHED");
     });
@@ -654,6 +654,124 @@ class RecordsTest {
       var _ = r.backup.plane.connectionStore().enter(store.changed(0, 0).connections());
       assertThat(Segment.of(r.forward(r.backup, data)).to()).isEqualTo(second.to());
     });
+  }
+
+  /** The master's daemon is dead, so the backup has missed the end of the first connection. */
+  @ParameterizedTest
+  @EnumSource(names = {"NAT", "FULLNAT"})
+  void theRecordOfAReusedPortReplacesAStaleEstablishedEntry(ForwardingMethod method) {
+    run(r -> {
+      r.apply(table(method));
+      Segment first = open(r, r.master, 1).syn();
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+      copyTable(r);
+      close(r, r.master, first, 501);
+      var _ = r.records();
+      r.master.plane.setClock(1000.6);
+      r.backup.plane.setClock(1000.7);
+      Segment second = open(r, r.master, 1).syn();
+      assertThat(second.to()).isNotEqualTo(first.to());
+      Segment data = r.request(1, ACK, 501, DATA);
+      byte[] _ = r.forward(r.backup, data); // overtakes the record, and renews the stale entry
+
+      var _ = r.backup.plane.connectionStore().enter(older(r.records(), 10));
+
+      assertThat(r.forward(r.backup, data)).isEqualTo(r.forward(r.master, data));
+    });
+  }
+
+  /** The master has answered the SYN of the client's second connection just before a takeover. */
+  @ParameterizedTest
+  @CsvSource({
+    "NAT, HIDDEN, true",
+    "FULLNAT, HIDDEN, false",
+    "FULLNAT, PROXY_V1, true",
+    "FULLNAT, PROXY_V1, false"
+  })
+  void aCookieReplacesTheEntryOfAnEarlierConnectionButNotItsOwn(
+      ForwardingMethod method, ClientAddress told, boolean endReported) {
+    run(r -> {
+      Features proxied = Features.NONE.withSynProxy(SynProxy.ON);
+      r.apply(table("rr", Persistence.NONE, proxied, servers(method, told)));
+      long cookie = Segment.of(r.forward(r.master, r.request(1, SYN, 0))).sequence();
+      Segment ack = r.request(1, ACK, cookie + 1);
+      Segment call = Segment.of(r.forward(r.master, ack));
+      byte[] _ = r.forward(r.master, call.answer(500, call.sequence() + 1, SYN | ACK));
+      Segment data = Segment.of(r.forward(r.master, r.request(1, ACK, cookie + 1, DATA)));
+      byte[] _ = r.forward(r.master, call.answer(501, data.sequence() + data.data().length, ACK));
+      var _ = r.records();
+      copyTable(r);
+      r.backup.plane.awaitConnections(true);
+      assertThat(Segment.of(r.forward(r.backup, ack)))
+          .as("a duplicate of the first connection's ACK")
+          .extracting(Segment::flags, Segment::acknowledges)
+          .containsExactly(ACK, 501L);
+
+      close(r, r.master, call, cookie + 1);
+      if (endReported) {
+        copyTable(r);
+        r.backup.plane.awaitConnections(false);
+      }
+      Segment again = r.request(1, SYN, 0).next(70_000, 0, SYN);
+      long next = Segment.of(r.forward(r.master, again)).sequence() + 1;
+      assertThat(Segment.of(r.forward(r.backup, again.next(70_001, next, ACK))).flags())
+          .isEqualTo(SYN);
+    });
+  }
+
+  /** The VIP has just moved, and the old master still reports the end of the first connection. */
+  @Test
+  void theEndOfAConnectionDoesNotReplaceTheNextOneToTheSameServer() {
+    run(r -> {
+      List<Real> one = List.of(server(11, ForwardingMethod.NAT, ClientAddress.HIDDEN));
+      r.apply(table("rr", Persistence.NONE, Features.NONE, one));
+      Segment first = open(r, r.master, 1).syn();
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+      close(r, r.master, first, 501);
+      var _ = r.records();
+      r.master.plane.setClock(1000.3);
+      r.backup.plane.setClock(1000.3);
+      Opened _ = open(r, r.backup, 1);
+      byte[] _ = r.forward(r.backup, r.request(1, ACK, 501));
+
+      copyTable(r);
+
+      assertThat(states(r.backup)).containsExactly("ESTABLISHED");
+    });
+  }
+
+  /** The master was paused, and its client has used the port again at the same server. */
+  @Test
+  void aClosedEntryIsNotRenewedByTheRepliesOfAnAwaitedConnection() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.NAT));
+      Opened first = open(r, r.backup, 1);
+      byte[] _ = r.forward(r.backup, r.request(1, ACK, 501));
+      close(r, r.backup, first.syn(), 501);
+      r.master.plane.setClock(1001);
+      Opened second = open(r, r.master, 1);
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501, DATA));
+      var _ = r.records();
+
+      r.master.plane.setClock(1003);
+      r.backup.plane.setClock(1003);
+      r.backup.plane.awaitConnections(true);
+      var _ = r.send(r.backup, second.reply());
+      copyTable(r);
+      assertThat(states(r.backup)).containsExactly("ESTABLISHED");
+    });
+  }
+
+  /** Both ends send a FIN on the connection of client 1. */
+  private static void close(RecordRig r, Rig director, Segment syn, long acknowledges) {
+    byte[] _ = r.forward(director, r.request(1, FIN | ACK, acknowledges));
+    byte[] _ = r.forward(director, syn.answer(501, syn.sequence() + 2, FIN | ACK));
+  }
+
+  private static void copyTable(RecordRig r) {
+    ConnectionStore store = r.master.plane.connectionStore();
+    long _ = store.look();
+    var _ = r.backup.plane.connectionStore().enter(store.changed(0, 0).connections());
   }
 
   /** During a handover, scans send handshakes, too, and may overtake their records. */
