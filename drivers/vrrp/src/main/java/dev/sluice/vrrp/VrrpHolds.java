@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param evidence why the plane is not up
  * @param connectionsWait while the connections of other directors are on their way here: how long
  *     at most an instance that needs the plane leaves a living master in place; zero: no wait
+ * @param sharesConnections whether the directors send each other their connections, and wait for
+ *     them before they preempt
  * @param unforwarded the addresses whose services this director cannot forward or, with {@code
  *     track_quorum}, cannot serve, each with the reason as a sentence part. An instance with such
  *     an address, and its sync group, never preempts, unless it is the address owner.
@@ -29,6 +31,7 @@ public record VrrpHolds(
     TrackerReading plane,
     String evidence,
     Duration connectionsWait,
+    boolean sharesConnections,
     Map<InetAddress, String> unforwarded,
     Map<String, String> unfit,
     Set<InetAddress> kept,
@@ -50,29 +53,34 @@ public record VrrpHolds(
       String evidence,
       Duration connectionsWait,
       Map<InetAddress, String> unforwarded) {
-    this(plane, evidence, connectionsWait, unforwarded, Map.of(), Set.of(), null, false);
+    this(plane, evidence, connectionsWait, false, unforwarded, Map.of(), Set.of(), null, false);
+  }
+
+  /** The same with or without connection sync. */
+  public VrrpHolds sharingConnections(boolean shares) {
+    return new VrrpHolds(plane, evidence, connectionsWait, shares, unforwarded, unfit, kept, move, stopping);
   }
 
   /** The same during a handover; null: there is none. */
   public VrrpHolds during(@Nullable PlannedMove handover) {
     return new VrrpHolds(
-        plane, evidence, connectionsWait, unforwarded, unfit, kept, handover, stopping);
+        plane, evidence, connectionsWait, sharesConnections, unforwarded, unfit, kept, handover, stopping);
   }
 
   /** The same with these unfit instances. */
   public VrrpHolds withUnfit(Map<String, String> reasons) {
     return new VrrpHolds(
-        plane, evidence, connectionsWait, unforwarded, reasons, kept, move, stopping);
+        plane, evidence, connectionsWait, sharesConnections, unforwarded, reasons, kept, move, stopping);
   }
 
   /** The same with these kept addresses. */
   public VrrpHolds keeping(Set<InetAddress> addresses) {
     return new VrrpHolds(
-        plane, evidence, connectionsWait, unforwarded, unfit, addresses, move, stopping);
+        plane, evidence, connectionsWait, sharesConnections, unforwarded, unfit, addresses, move, stopping);
   }
 
   /** The same for a daemon that is about to stop. */
   public VrrpHolds forStop() {
-    return new VrrpHolds(plane, evidence, connectionsWait, unforwarded, unfit, kept, move, true);
+    return new VrrpHolds(plane, evidence, connectionsWait, sharesConnections, unforwarded, unfit, kept, move, true);
   }
 }

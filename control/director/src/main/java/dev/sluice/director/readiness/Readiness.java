@@ -312,7 +312,7 @@ public final class Readiness {
         loader.reading(),
         failure == null ? "" : failure.fact(),
         waits.beforePreempting(),
-        loader.isWanted() ? barred() : kubernetes.bars());
+        loader.isWanted() ? barred() : kubernetes.bars()).sharingConnections(waits.waitsForPeers());
   }
 
   private Map<InetAddress, String> barred() {

@@ -38,6 +38,10 @@ public final class HoldEvents {
     if (wait != state.connectionsWaitNanos()) {
       events.add(new MachineEvent.ConnectionsAwaited(wait));
     }
+    boolean shared = need != null && holds.sharesConnections();
+    if (shared != state.holds().sharesConnections()) {
+      events.add(new MachineEvent.ConnectionsShared(shared));
+    }
     PlannedMove move =
         holds.move() != null && holds.move().routerIds().contains(instance.virtualRouterId())
             ? holds.move()

@@ -45,6 +45,9 @@ public sealed interface MachineEvent {
    */
   record ConnectionsAwaited(long mostNanos) implements MachineEvent {}
 
+  /** Connection sync now covers the addresses of the instance, or no longer does. */
+  record ConnectionsShared(boolean shared) implements MachineEvent {}
+
   /**
    * This director cannot forward an address of the instance, or can again.
    *

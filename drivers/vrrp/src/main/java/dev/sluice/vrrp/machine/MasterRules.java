@@ -24,6 +24,7 @@ import java.util.List;
  * advert loses ............................. advert at once, addresses announced again now, after
  *                                            lower_prio_delay, and 1 s and 10 s after the last one
  * advert loses, nopreempt, we overslept .... BACKUP: it took over rightly
+ * advert loses, connection sync, we overslept  BACKUP: we preempt when we have its connections
  * advert loses an interval after the first, nopreempt_strict, we are new ... BACKUP: it was there
  *                                            before
  * advert loses, we are barred and not new .. we offer the addresses, see {@link OfferRules}
@@ -40,6 +41,12 @@ final class MasterRules {
   private static final long FIRST_REPAIR = SECOND;
 
   private static final long SECOND_REPAIR = 10 * SECOND;
+
+  /**
+   * How long a master that has stalled leaves the addresses with its successor at least. Its sync
+   * link may look healthy although it is stuck, and a stuck link takes 3 s to time out.
+   */
+  private static final long CATCH_UP_NANOS = 4 * SECOND;
 
   private final InstanceSettings settings;
   private final Transitions transitions;
@@ -209,6 +216,9 @@ final class MasterRules {
           now,
           out);
     }
+    if (master.listening() && state.holds().sharesConnections() && ours != EffectivePriority.OWNER) {
+      return yieldUntilCaughtUp(state, advert, now, out);
+    }
     // Barred backups have the same timer and take over together. The priority has to settle that:
     // if the better one offered while the other yielded, all would begin again.
     if (state.barred() && !justTookOver(master, now)) {
@@ -236,6 +246,22 @@ final class MasterRules {
     boolean first =
         rival.losing() == 1 || (known != null && justTookOver(master, known.lastNanos()));
     return first && !justTookOver(master, now) ? stayed(next, advert, now) : next;
+  }
+
+  /**
+   * Our connection table is outdated, and the clients use the successor. If we took them back at
+   * once, we would forward a reused port to its former server, and give out the successor's ports.
+   */
+  private InstanceState yieldUntilCaughtUp(
+      InstanceState state, MachineEvent.AdvertSeen advert, long now, List<Action> out) {
+    String cause =
+        Addresses.text(advert.source())
+            + " took over while this director was stalled, and stays until its connections are in"
+            + " sync";
+    InstanceState next = giveWay(state, advert, false, cause, now, out);
+    return next.phase() instanceof Phase.Backup backup
+        ? next.in(backup.with(new Phase.Delays(VrrpTimers.NONE, VrrpTimers.NONE, now + CATCH_UP_NANOS)))
+        : next;
   }
 
   private boolean justTookOver(Phase.Master master, long at) {

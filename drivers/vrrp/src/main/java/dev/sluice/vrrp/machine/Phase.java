@@ -230,14 +230,19 @@ public sealed interface Phase {
   }
 
   /**
-   * The time that a living master with a lower priority is left. Both are NONE until such an advert
+   * The time that a living master with a lower priority is left. All are NONE until such an advert
    * is seen.
    *
    * @param preemptAtNanos end of preempt_delay
    * @param connectionsAtNanos end of the wait for its connections
+   * @param caughtUpAtNanos end of the wait after this router has stalled as master
    */
-  record Delays(long preemptAtNanos, long connectionsAtNanos) {
-    static final Delays NONE = new Delays(VrrpTimers.NONE, VrrpTimers.NONE);
+  record Delays(long preemptAtNanos, long connectionsAtNanos, long caughtUpAtNanos) {
+    static final Delays NONE = new Delays(VrrpTimers.NONE, VrrpTimers.NONE, VrrpTimers.NONE);
+
+    boolean isCatchingUp(long now) {
+      return caughtUpAtNanos != VrrpTimers.NONE && now < caughtUpAtNanos;
+    }
   }
 
   /**

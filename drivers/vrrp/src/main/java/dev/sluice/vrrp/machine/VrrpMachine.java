@@ -149,6 +149,8 @@ public final class VrrpMachine {
               state, state.priority().with(term.source(), term.name(), term.value()), now, out);
       case MachineEvent.ConnectionsAwaited(long mostNanos) ->
           state.with(state.holds().awaitingConnections(mostNanos));
+      case MachineEvent.ConnectionsShared(boolean shared) ->
+          state.with(state.holds().sharingConnections(shared));
       case MachineEvent.Unforwarded unforwarded ->
           holding(state, state.holds().withUnforwarded(unforwarded.what()), now);
       case MachineEvent.Unfit unfit -> state.with(state.holds().withUnfit(unfit.why()));
@@ -373,7 +375,7 @@ public final class VrrpMachine {
                   + VrrpTimers.skewNanos(settings.version(), EffectivePriority.OWNER, interval));
     }
     if (settings.preemptDelayNanos() > 0) {
-      backup = backup.with(new Phase.Delays(now + settings.preemptDelayNanos(), VrrpTimers.NONE));
+      backup = backup.with(new Phase.Delays(now + settings.preemptDelayNanos(), VrrpTimers.NONE, VrrpTimers.NONE));
     }
     return Transitions.decided(next.in(backup), now, cause, null, 0);
   }

@@ -221,6 +221,22 @@ class BetterThanTheOriginalTest {
     }
 
     @Test
+    @DisplayName("with connection sync a lower successor stays until the woken master has caught up")
+    void yieldsUntilItHasCaughtUp() {
+      Bench bench = Bench.master(settings());
+      bench.give(new MachineEvent.ConnectionsShared(true));
+      bench.now = bench.deadline() + 5 * SECOND;
+      bench.give(VrrpMachine.tick()).advert(50, LOWER);
+      assertThat(speaks(bench)).isFalse();
+      for (int second = 1; second <= 6; second++) {
+        bench.pass(SECOND).give(VrrpMachine.tick()).advert(50, LOWER);
+        assertThat(bench.state.kind()).as("after %d s", second).isEqualTo(BACKUP);
+      }
+      bench.pass(SECOND).give(VrrpMachine.tick());
+      assertThat(bench.state.kind()).isEqualTo(MASTER);
+    }
+
+    @Test
     @DisplayName("under nopreempt also if it loses, and no last advert drives it away")
     void yieldsUnderNopreempt() {
       Bench bench = Bench.master(settings().nopreempt().higherPrioSendAdvert());
