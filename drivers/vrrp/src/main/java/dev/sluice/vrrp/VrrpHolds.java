@@ -58,29 +58,55 @@ public record VrrpHolds(
 
   /** The same with or without connection sync. */
   public VrrpHolds sharingConnections(boolean shares) {
-    return new VrrpHolds(plane, evidence, connectionsWait, shares, unforwarded, unfit, kept, move, stopping);
+    return new VrrpHolds(
+        plane, evidence, connectionsWait, shares, unforwarded, unfit, kept, move, stopping);
   }
 
   /** The same during a handover; null: there is none. */
   public VrrpHolds during(@Nullable PlannedMove handover) {
     return new VrrpHolds(
-        plane, evidence, connectionsWait, sharesConnections, unforwarded, unfit, kept, handover, stopping);
+        plane,
+        evidence,
+        connectionsWait,
+        sharesConnections,
+        unforwarded,
+        unfit,
+        kept,
+        handover,
+        stopping);
   }
 
   /** The same with these unfit instances. */
   public VrrpHolds withUnfit(Map<String, String> reasons) {
     return new VrrpHolds(
-        plane, evidence, connectionsWait, sharesConnections, unforwarded, reasons, kept, move, stopping);
+        plane,
+        evidence,
+        connectionsWait,
+        sharesConnections,
+        unforwarded,
+        reasons,
+        kept,
+        move,
+        stopping);
   }
 
   /** The same with these kept addresses. */
   public VrrpHolds keeping(Set<InetAddress> addresses) {
     return new VrrpHolds(
-        plane, evidence, connectionsWait, sharesConnections, unforwarded, unfit, addresses, move, stopping);
+        plane,
+        evidence,
+        connectionsWait,
+        sharesConnections,
+        unforwarded,
+        unfit,
+        addresses,
+        move,
+        stopping);
   }
 
   /** The same for a daemon that is about to stop. */
   public VrrpHolds forStop() {
-    return new VrrpHolds(plane, evidence, connectionsWait, sharesConnections, unforwarded, unfit, kept, move, true);
+    return new VrrpHolds(
+        plane, evidence, connectionsWait, sharesConnections, unforwarded, unfit, kept, move, true);
   }
 }

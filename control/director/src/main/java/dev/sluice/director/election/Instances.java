@@ -220,7 +220,8 @@ public final class Instances {
     }
     Map<InetAddress, String> barred = new HashMap<>(quorums.bars());
     barred.putAll(of.unforwarded());
-    return new VrrpHolds(of.plane(), of.evidence(), of.connectionsWait(), barred).sharingConnections(of.sharesConnections());
+    return new VrrpHolds(of.plane(), of.evidence(), of.connectionsWait(), barred)
+        .sharingConnections(of.sharesConnections());
   }
 
   /** Whether an instance is a backup that VRRP's own rules would let displace its master. */

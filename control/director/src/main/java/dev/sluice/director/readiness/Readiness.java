@@ -309,10 +309,11 @@ public final class Readiness {
 
     // With --plane none something else may forward.
     return new VrrpHolds(
-        loader.reading(),
-        failure == null ? "" : failure.fact(),
-        waits.beforePreempting(),
-        loader.isWanted() ? barred() : kubernetes.bars()).sharingConnections(waits.waitsForPeers());
+            loader.reading(),
+            failure == null ? "" : failure.fact(),
+            waits.beforePreempting(),
+            loader.isWanted() ? barred() : kubernetes.bars())
+        .sharingConnections(waits.waitsForPeers());
   }
 
   private Map<InetAddress, String> barred() {

@@ -212,7 +212,11 @@ final class BackupRules {
     if (!lower) {
       delays = Delays.NONE;
     } else if (delays.preemptAtNanos() == VrrpTimers.NONE && settings.preemptDelayNanos() > 0) {
-      delays = new Delays(now + settings.preemptDelayNanos(), delays.connectionsAtNanos(), delays.caughtUpAtNanos());
+      delays =
+          new Delays(
+              now + settings.preemptDelayNanos(),
+              delays.connectionsAtNanos(),
+              delays.caughtUpAtNanos());
     }
     long downAt = now + transitions.downNanos(ours, interval);
     Phase.Backup next = backup;
@@ -235,7 +239,8 @@ final class BackupRules {
                 || state.awaitsPlane()
                 || state.barred()
                 || state.holds().unfit() != null)
-        ? new Delays(delays.preemptAtNanos(), now + state.connectionsWaitNanos(), delays.caughtUpAtNanos())
+        ? new Delays(
+            delays.preemptAtNanos(), now + state.connectionsWaitNanos(), delays.caughtUpAtNanos())
         : delays;
   }
 
@@ -256,7 +261,8 @@ final class BackupRules {
         && (delays.preemptAtNanos() == VrrpTimers.NONE || now < delays.preemptAtNanos())) {
       return Judgement.DELAYED;
     }
-    if (delays.isCatchingUp(now) || (state.awaitsConnections() && now < delays.connectionsAtNanos())) {
+    if (delays.isCatchingUp(now)
+        || (state.awaitsConnections() && now < delays.connectionsAtNanos())) {
       return Judgement.UNPREPARED;
     }
     return state.holds().unfit() != null ? Judgement.UNFIT : Judgement.LOWER;

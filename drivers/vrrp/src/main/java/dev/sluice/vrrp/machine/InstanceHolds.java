@@ -27,32 +27,44 @@ public record InstanceHolds(
   static final InstanceHolds NONE = new InstanceHolds(0, false, null, false, null, null, false);
 
   InstanceHolds awaitingConnections(long nanos) {
-    return new InstanceHolds(nanos, sharesConnections, unforwarded, groupBarred, unfit, move, stopping);
+    return new InstanceHolds(
+        nanos, sharesConnections, unforwarded, groupBarred, unfit, move, stopping);
   }
 
   InstanceHolds sharingConnections(boolean shares) {
-    return new InstanceHolds(connectionsWaitNanos, shares, unforwarded, groupBarred, unfit, move, stopping);
+    return new InstanceHolds(
+        connectionsWaitNanos, shares, unforwarded, groupBarred, unfit, move, stopping);
   }
 
   InstanceHolds withUnforwarded(@Nullable String what) {
-    return new InstanceHolds(connectionsWaitNanos, sharesConnections, what, groupBarred, unfit, move, stopping);
+    return new InstanceHolds(
+        connectionsWaitNanos, sharesConnections, what, groupBarred, unfit, move, stopping);
   }
 
   InstanceHolds withGroupBarred(boolean barred) {
-    return new InstanceHolds(connectionsWaitNanos, sharesConnections, unforwarded, barred, unfit, move, stopping);
+    return new InstanceHolds(
+        connectionsWaitNanos, sharesConnections, unforwarded, barred, unfit, move, stopping);
   }
 
   InstanceHolds withUnfit(@Nullable String why) {
-    return new InstanceHolds(connectionsWaitNanos, sharesConnections, unforwarded, groupBarred, why, move, stopping);
+    return new InstanceHolds(
+        connectionsWaitNanos, sharesConnections, unforwarded, groupBarred, why, move, stopping);
   }
 
   InstanceHolds during(@Nullable PlannedMove handover) {
     return new InstanceHolds(
-        connectionsWaitNanos, sharesConnections, unforwarded, groupBarred, unfit, handover, stopping);
+        connectionsWaitNanos,
+        sharesConnections,
+        unforwarded,
+        groupBarred,
+        unfit,
+        handover,
+        stopping);
   }
 
   InstanceHolds forStop() {
-    return new InstanceHolds(connectionsWaitNanos, sharesConnections, unforwarded, groupBarred, unfit, move, true);
+    return new InstanceHolds(
+        connectionsWaitNanos, sharesConnections, unforwarded, groupBarred, unfit, move, true);
   }
 
   /** The reason for the bar, as a sentence part. */

@@ -216,7 +216,9 @@ final class MasterRules {
           now,
           out);
     }
-    if (master.listening() && state.holds().sharesConnections() && ours != EffectivePriority.OWNER) {
+    if (master.listening()
+        && state.holds().sharesConnections()
+        && ours != EffectivePriority.OWNER) {
       return yieldUntilCaughtUp(state, advert, now, out);
     }
     // Barred backups have the same timer and take over together. The priority has to settle that:
@@ -260,7 +262,8 @@ final class MasterRules {
             + " sync";
     InstanceState next = giveWay(state, advert, false, cause, now, out);
     return next.phase() instanceof Phase.Backup backup
-        ? next.in(backup.with(new Phase.Delays(VrrpTimers.NONE, VrrpTimers.NONE, now + CATCH_UP_NANOS)))
+        ? next.in(
+            backup.with(new Phase.Delays(VrrpTimers.NONE, VrrpTimers.NONE, now + CATCH_UP_NANOS)))
         : next;
   }
 

@@ -375,7 +375,10 @@ public final class VrrpMachine {
                   + VrrpTimers.skewNanos(settings.version(), EffectivePriority.OWNER, interval));
     }
     if (settings.preemptDelayNanos() > 0) {
-      backup = backup.with(new Phase.Delays(now + settings.preemptDelayNanos(), VrrpTimers.NONE, VrrpTimers.NONE));
+      backup =
+          backup.with(
+              new Phase.Delays(
+                  now + settings.preemptDelayNanos(), VrrpTimers.NONE, VrrpTimers.NONE));
     }
     return Transitions.decided(next.in(backup), now, cause, null, 0);
   }

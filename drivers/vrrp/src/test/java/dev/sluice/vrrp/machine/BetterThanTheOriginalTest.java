@@ -221,7 +221,8 @@ class BetterThanTheOriginalTest {
     }
 
     @Test
-    @DisplayName("with connection sync a lower successor stays until the woken master has caught up")
+    @DisplayName(
+        "with connection sync a lower successor stays until the woken master has caught up")
     void yieldsUntilItHasCaughtUp() {
       Bench bench = Bench.master(settings());
       bench.give(new MachineEvent.ConnectionsShared(true));

@@ -7,6 +7,7 @@ import java.net.InetAddress;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,7 @@ final class LinkWatch {
   private static final long SHORT_PERIOD_NANOS = 5_000_000_000L;
 
   private final Executor core;
+  private final Supplier<Set<InetAddress>> heldAddresses;
   private final Consumer<LinkProbe.Answer> listener;
   private final Consumer<InetAddress> freed;
   private final LinkProbe look = new LinkProbe();
@@ -37,11 +39,17 @@ final class LinkWatch {
   /**
    * Creates it, without a probe.
    *
+   * @param heldAddresses the virtual addresses that are on this machine at the moment
    * @param freed gets a virtual address that others no longer claim: their answers may still be in
    *     the tables of clients and routers
    */
-  LinkWatch(Executor core, Consumer<LinkProbe.Answer> listener, Consumer<InetAddress> freed) {
+  LinkWatch(
+      Executor core,
+      Supplier<Set<InetAddress>> heldAddresses,
+      Consumer<LinkProbe.Answer> listener,
+      Consumer<InetAddress> freed) {
     this.core = core;
+    this.heldAddresses = heldAddresses;
     this.listener = listener;
     this.freed = freed;
   }
@@ -50,11 +58,11 @@ final class LinkWatch {
    * Begins a probe when one is due, or when the question differs from the last one.
    *
    * @param table the table for the plane
-   * @param held the virtual addresses on this machine
    * @param routers other VRRP routers that may have them, too
    */
   @SuppressWarnings("ReferenceEquality") // comparing ten thousand servers would take longer
-  void tick(ServiceTable table, Set<InetAddress> held, Set<InetAddress> routers, long now) {
+  void tick(ServiceTable table, Set<InetAddress> routers, long now) {
+    Set<InetAddress> held = heldAddresses.get();
     boolean due = now - lookedAt >= period;
     // A new router may just have taken an address of ours.
     boolean news = !last.routers().containsAll(routers);
@@ -92,6 +100,9 @@ final class LinkWatch {
     looking = false;
     if (seen == null) {
       return; // a probe that failed does not show that a fault is over
+    }
+    if (!heldAddresses.get().containsAll(last.vips())) {
+      return; // an address has moved during the probe, so its new master may have answered
     }
     // An answer may get lost, so the end of a claim is checked again soon.
     period =

@@ -84,7 +84,7 @@ public final class ServiceWatch {
             view::names);
     this.clients = new ClientProblems(view, traffic, journal);
     this.replies = new MissingReplies(view, traffic);
-    this.links = new LinkWatch(core, this::around, freed);
+    this.links = new LinkWatch(core, view::held, this::around, freed);
     this.tunnels = new TunnelWatch(TunnelWatch.sending(view, core));
     this.table = new TableWatch(journal);
     this.localPorts = new LocalPortWatch(journal);
@@ -99,7 +99,7 @@ public final class ServiceWatch {
     long now = System.nanoTime();
     traffic.sample(plane, view.inForce());
     vips = view.virtualAddresses();
-    links.tick(view.inForce(), view.held(), adverts.senders(), now);
+    links.tick(view.inForce(), adverts.senders(), now);
     probeTunnels(now);
     if (plane != null) {
       obstacles.tick(plane, now);

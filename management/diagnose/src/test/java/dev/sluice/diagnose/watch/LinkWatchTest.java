@@ -19,7 +19,8 @@ class LinkWatchTest {
   private final LinkedBlockingQueue<Runnable> core = new LinkedBlockingQueue<>();
   private final List<LinkProbe.Answer> answers = new ArrayList<>();
   private final ServiceTable table = ServiceTable.empty();
-  private final LinkWatch watch = new LinkWatch(core::add, answers::add, _ -> {});
+  private Set<InetAddress> held = Set.of();
+  private final LinkWatch watch = new LinkWatch(core::add, () -> held, answers::add, _ -> {});
 
   @Test
   void aRouterWhoseAdvertsAreDroppedIsLookedForAtOnce() throws Exception {
@@ -31,8 +32,20 @@ class LinkWatchTest {
     assertThat(answers).hasSize(2);
   }
 
+  @Test
+  void aProbeDuringWhichAnAddressHasMovedAwayIsIgnored() throws Exception {
+    held = Set.of(address("127.0.0.1"));
+    tick(Set.of(), 100);
+    held = Set.of();
+    look();
+    assertThat(answers).isEmpty();
+    tick(Set.of(), 101);
+    look();
+    assertThat(answers).hasSize(1);
+  }
+
   private void tick(Set<InetAddress> routers, long second) {
-    watch.tick(table, Set.of(), routers, second * SECOND);
+    watch.tick(table, routers, second * SECOND);
   }
 
   private void look() throws InterruptedException {

@@ -29,7 +29,8 @@ class PairwiseTest {
       assumeTrue(Command.find(program).isPresent(), "needs " + program + ": ./dev setup");
     }
     assumeTrue(Files.exists(ROOT.resolve(".build/stamp")), "needs a build: ./dev build");
-    var run = new Run(ROOT, ROOT.resolve("sluice"), false, System.out, SLICE, List.of(), null, List.of());
+    var run =
+        new Run(ROOT, ROOT.resolve("sluice"), false, System.out, SLICE, List.of(), null, List.of());
     List<Judge.Finding> findings = PairwiseBench.play(run);
     assertThat(findings.stream().limit(10))
         .as("the first of %d findings; .build/pairwise has all, and the logs", findings.size())

@@ -1,6 +1,5 @@
 package dev.sluice.config.read.service;
 
-
 import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.Forwarding;
 import dev.sluice.config.model.service.RealServer;

@@ -1,7 +1,7 @@
 package dev.sluice.config.read.service;
 
-import static dev.sluice.config.read.service.ServiceKeywords.MATCH;
 import static dev.sluice.config.read.service.ServiceKeywords.LB_ALGO;
+import static dev.sluice.config.read.service.ServiceKeywords.MATCH;
 import static dev.sluice.config.read.service.ServiceKeywords.PROTOCOL;
 
 import dev.sluice.config.model.forwarding.Protocol;
