@@ -41,7 +41,7 @@ static __always_inline int hook_cookie(HOOK_CTX *ctx, __u32 family)
 	struct segment *s = h ? read_segment(ctx, h->l4) : 0;
 	struct draft *d = s ? begin_draft(ctx, family, h->l3) : 0;
 	__u32 verdict;
-	int complete, proven;
+	int complete;
 
 	if (!d)
 		return HOOK_DROP;
@@ -56,13 +56,14 @@ static __always_inline int hook_cookie(HOOK_CTX *ctx, __u32 family)
 		trace_end(VERDICT_PROXIED);
 		return hook_back(ctx);
 	}
-	proven = h->event == EV_ACK && accept_cookie(d, s, family);
-	if (finish_cookie_check(d, family, proven) || proven) {
+	verdict = finish_cookie_check(d, family, h->event == EV_ACK && accept_cookie(d, s, family));
+	if (verdict == STAGE_OK) {
 		hook_call(ctx, family == FAMILY_IPV6 ? PROGRAM_IPV6 : PROGRAM_IPV4);
 		return HOOK_DROP;
 	}
 	/* Its connection may be on its way here, and the stack would reset it. */
-	verdict = is_migrating() ? VERDICT_CONTENDED : VERDICT_NO_CONNECTION;
+	if (verdict == VERDICT_NO_CONNECTION && is_migrating())
+		verdict = VERDICT_CONTENDED;
 	if (verdict == VERDICT_NO_CONNECTION && is_synced() && is_asked_client_early(h->event))
 		verdict = VERDICT_AWAITED;
 	trace_end(verdict);

@@ -166,7 +166,7 @@ static __always_inline int follow_request(struct opening *o, enum table table, s
 
 /*
  * Is the SYN proxy to check this ACK for a cookie, although its flow has an entry? An entry that has not ended can be
- * stale only shortly after another director has served the client.
+ * stale only shortly after another director has served the client. Some clients probe a window with one byte.
  */
 __noinline int may_answer_cookie(struct opening *o, __u32 state)
 {
@@ -174,7 +174,7 @@ __noinline int may_answer_cookie(struct opening *o, __u32 state)
 	struct proof *proof = proof_space();
 	struct headers *h = head_space();
 
-	if (!service || !proof || !h || !(service->flags & SERVICE_PROXIED) || h->ip_bytes != h->above ||
+	if (!service || !proof || !h || !(service->flags & SERVICE_PROXIED) || h->ip_bytes > h->above + 1 ||
 	    is_proven(&o->flow))
 		return 0;
 	if (proof->check == CHECK_ENTRY_STAYS && proof->asked == o->flow.key) {
@@ -185,7 +185,6 @@ __noinline int may_answer_cookie(struct opening *o, __u32 state)
 		return 0;
 	ask_client(&o->flow);
 	proof->check = CHECK_REQUESTED;
-	proof->own_port = o->own_port;
 	return 1;
 }
 
@@ -327,7 +326,6 @@ static __always_inline void describe_opening(struct opening *o, struct packet *p
 		.event = p->event,
 		.protocol = p->protocol,
 		.answers = p->answers,
-		.own_port = p->own_port,
 	};
 	o->destination = destination_of(p);
 	if (is_ipv6(p)) {

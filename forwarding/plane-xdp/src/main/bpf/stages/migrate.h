@@ -230,7 +230,8 @@ static __always_inline int claim_migrated(struct flow *f, const struct migrated_
  * Deletes the entry of a locked flow if a peer's handshake with another server or local port came after it began. That
  * connection has ended unreported, for example at a master whose daemon is dead, and the client has used its port
  * again. After a takeover the new connection's packets may have renewed the entry already, so its last packet is no
- * measure: an entry that is no longer young began at least half a second before.
+ * measure: an entry that is no longer young began at least half a second before. A half-closed entry may be younger
+ * than that, and still carry data.
  */
 __noinline int delete_earlier_connection(struct flow *f, __u32 real, __u32 other_port)
 {
@@ -239,7 +240,7 @@ __noinline int delete_earlier_connection(struct flow *f, __u32 real, __u32 other
 
 	if (!f || !c || (!other_port && (meta & REAL_MASK) == real))
 		return 0;
-	began = READ(c->seen) - (is_young(state_of(meta)) ? 0 : config.settle);
+	began = READ(c->seen) - (state_of(meta) == ST_ESTABLISHED || is_over(state_of(meta)) ? config.settle : 0);
 	if ((__s32)(f->since - began) > (__s32)(config.settle / 16))
 		delete_conn(c, f->key);
 	return 0;

@@ -49,6 +49,14 @@ __noinline int is_surely_new(struct flow *f, __u32 event)
 	return f && opens_unknown_flow(f, event);
 }
 
+/* Does the service answer each SYN without an entry by a cookie? */
+static __always_inline int sends_cookies(__u32 number)
+{
+	struct service *service = AT(services, number);
+
+	return service && (service->flags & (SERVICE_PROXIED | SERVICE_CALM)) == SERVICE_PROXIED;
+}
+
 /*
  * Searches a table again, now that the key is locked. The real's number, or -1. absent: the result of
  * is_surely_new().
@@ -70,6 +78,9 @@ static __always_inline int look_again(enum table table, struct opening *o, int a
 		return meta & REAL_MASK;
 	if (is_reusable(meta, o->event))
 		count_event(EVENT_REUSED);
+	/* Until its client has answered the cookie, an ended entry keeps a peer's older copy out: stale_entry.h. */
+	if (table == MAIN && o->event == EV_SYN && state_of(meta) == ST_TIME_WAIT && sends_cookies(o->flow.service))
+		return -1;
 	delete_conn(c, o->flow.key);
 	return -1;
 }

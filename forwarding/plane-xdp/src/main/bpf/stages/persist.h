@@ -52,7 +52,6 @@ struct opening {
 	__u32 from;  /* the server that the handshake has left; 0: none */
 	__u32 place; /* of the local port that an answer goes to, plus 1; 0: none */
 	__u16 l4;    /* as in struct headers */
-	__u8 own_port; /* as in struct packet */
 	__u8 has_data;
 	__u8 answer;
 	__u8 at_once; /* another server may be tried without waiting for the client */

@@ -29,8 +29,7 @@ struct proof {
 	__u16 window;
 	__u8 offer;
 	__u8 check; /* enum cookie_check */
-	__u8 own_port; /* of that ACK, as in struct packet */
-	__u8 spare[3];
+	__u8 spare[4];
 };
 
 /* 0 -> a processor has one packet at a time. */

@@ -5,10 +5,10 @@
  * in:       a flow whose ACK carries a valid cookie
  * out:      whether the flow is now without an entry, so that the ACK opens a connection
  * maps:     conns, embryos (write), locks; those of local_port
- * verdicts: none
+ * verdicts: collision
  *
- * The SYN proxy answers a SYN only if its flow has no entry, but the ACK may still find one. The SYN may have gone to
- * the previous master, or a peer's copy may have arrived in between. Without this stage the ACK would go to the old
+ * The SYN proxy answers a SYN if its flow has no entry or one in TIME_WAIT. The ACK may also find an open entry: the SYN
+ * may have gone to the previous master, or a peer's copy may have arrived in between. Without this stage the ACK would go to the old
  * connection's server, and the client would be reset or wait for ever. may_answer_cookie() selects the ACKs to check.
  */
 #ifndef SLUICE_STALE_ENTRY_H
@@ -44,37 +44,69 @@ static __always_inline int is_opened_by(const struct local_port *at, const struc
 	return proof->cookie - cookie <= COOKIE_MARGIN;
 }
 
-/* Is the entry that of the proven connection itself, or of a live one from the same client port to another port? */
-static __always_inline int is_entry_current(struct flow *f, struct holder *h, struct proof *proof, __u16 virtual_port)
-{
-	__u32 meta = READ(h->conn->meta);
-	struct real *real = AT(reals, meta);
-	struct local_port *at;
+/* What a proven ACK means for the entry that its flow has. */
+enum entry_match {
+	ENTRY_OWN,	/* the ACK is a duplicate of the one that opened the entry */
+	ENTRY_STALE,	/* the entry has been deleted, or there is none any more */
+	ENTRY_COLLIDES, /* it may belong to a live connection from the same client port: second_connection.h */
+};
 
-	if (!real)
+/* Has the client of a firewall mark reached this port of the server by another destination than the draft's? */
+__noinline int asked_other_destination(struct draft *d, struct flow *f, __u32 real, __u32 server_port)
+{
+	struct nat_lookup *a = nat_lookup_space();
+
+	if (!a || !d || !f)
 		return 0;
-	at = port_towards(f, h, meta & REAL_MASK, proof->own_port || !real->port ? virtual_port : real->port);
-	if (at)
-		return is_opened_by(at, proof);
-	return has_many_ports(AT(services, f->service)) && !is_gone(real) &&
-	       is_in_use(state_of(meta), f->now - READ(h->conn->seen));
+	__builtin_memset(a, 0, sizeof(*a));
+	if (f->family == FAMILY_IPV6) {
+		a->key.client = *address_of(&d->ip6.saddr);
+		a->vip.address = *address_of(&d->ip6.daddr);
+	} else {
+		a->key.client.word[0] = d->ip.saddr;
+		a->vip.address.word[0] = d->ip.daddr;
+	}
+	a->key.client_port = d->tcp.source;
+	a->key.protocol = IPPROTO_TCP;
+	a->vip.port = d->tcp.dest;
+	return has_other_destination(real, server_port);
+}
+
+static __always_inline enum entry_match match_entry(struct draft *d, struct flow *f, struct holder *h, struct proof *proof)
+{
+	struct service *service = AT(services, f->service);
+	__u32 meta = READ(h->conn->meta), number = meta & REAL_MASK;
+	struct real *real = AT(reals, number);
+	struct local_port *at;
+	__u16 port;
+
+	if (!service || !real)
+		return ENTRY_STALE;
+	port = server_port(service, real, d->tcp.dest);
+	at = port_towards(f, h, number, port);
+	if (at && is_opened_by(at, proof))
+		return ENTRY_OWN;
+	if (!has_many_ports(service) || is_gone(real) || !is_in_use(state_of(meta), f->now - READ(h->conn->seen)))
+		return ENTRY_STALE;
+	return !at || (service->mark && asked_other_destination(d, f, number, port)) ? ENTRY_COLLIDES : ENTRY_STALE;
 }
 
 /*
- * Deletes the entry of the ACK in the draft if it is stale. Returns 0 if the entry stays. The SYN proxy's programs are
- * loaded separately and have their own opening_space(), so the flow is built again.
+ * Compares the ACK in the draft with its flow's entry, and deletes the entry if it is stale. Returns an enum
+ * entry_match. The SYN proxy's programs are loaded separately and have their own opening_space(), so the flow is built
+ * again.
  */
-__noinline int delete_stale_entry(struct draft *d, __u32 family)
+__noinline int resolve_entry(struct draft *d, __u32 family)
 {
 	struct proof *proof = proof_space();
 	struct address client = {};
 	struct holder h = {};
 	struct flow f = {};
 	struct lock *lock;
-	int deleted = 1;
+	int match = ENTRY_STALE;
 
 	if (!d || !proof)
-		return 0;
+		return ENTRY_OWN;
 	if (family == FAMILY_IPV6)
 		client = *address_of(&d->ip6.saddr);
 	else
@@ -82,29 +114,34 @@ __noinline int delete_stale_entry(struct draft *d, __u32 family)
 	make_flow(&f, family, &client, d->tcp.source, proof->asked >> SERVICE_SHIFT, proof->now);
 	lock = lock_key(&f);
 	if (!lock)
-		return 0;
+		return ENTRY_COLLIDES; /* the client sends its ACK again */
 	if (find_holder(&f, &h)) {
-		deleted = !is_entry_current(&f, &h, proof, d->tcp.dest);
-		if (deleted)
+		match = match_entry(d, &f, &h, proof);
+		if (match == ENTRY_STALE)
 			delete_conn(h.conn, f.key);
+		else if (match == ENTRY_COLLIDES)
+			request_probe(h.conn, f.now, 0);
 	}
 	unlock_key(lock);
-	return deleted;
+	return match;
 }
 
-/* Returns 1 if the ACK's flow had an entry. Unless that was stale, the ACK then counts as one without a cookie. */
-static __always_inline int finish_cookie_check(struct draft *d, __u32 family, int proven)
+/*
+ * Ends the check that may_answer_cookie() has requested. Returns STAGE_OK if the ACK passes through the stages again,
+ * VERDICT_COLLISION if it is dropped, and VERDICT_NO_CONNECTION if its flow has no entry and it has no cookie.
+ */
+static __always_inline __u32 finish_cookie_check(struct draft *d, __u32 family, int proven)
 {
 	struct proof *proof = proof_space();
+	int match;
 
 	if (!proof || proof->check != CHECK_REQUESTED)
-		return 0;
-	proof->check = CHECK_NONE;
-	if (!proven || !delete_stale_entry(d, family)) {
+		return proven ? STAGE_OK : VERDICT_NO_CONNECTION;
+	match = proven ? resolve_entry(d, family) : ENTRY_OWN;
+	proof->check = match == ENTRY_OWN ? CHECK_ENTRY_STAYS : CHECK_NONE;
+	if (match != ENTRY_STALE)
 		proof->key = 0;
-		proof->check = CHECK_ENTRY_STAYS;
-	}
-	return 1;
+	return match == ENTRY_COLLIDES ? VERDICT_COLLISION : STAGE_OK;
 }
 
 #endif

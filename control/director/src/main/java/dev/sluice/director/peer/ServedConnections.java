@@ -83,7 +83,7 @@ public final class ServedConnections implements ConnectionStore {
 
   @Override
   public List<SharedConnection> halfOpen() {
-    return changing ? ours(of.halfOpen()) : List.of();
+    return changing ? ours(of.ownHalfOpen()) : List.of();
   }
 
   @Override

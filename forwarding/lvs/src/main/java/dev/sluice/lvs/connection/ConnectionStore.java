@@ -96,6 +96,11 @@ public interface ConnectionStore {
     return List.of();
   }
 
+  /** Like {@link #halfOpen}, without those that a peer has sent and that no packet has continued. */
+  default List<SharedConnection> ownHalfOpen() {
+    return halfOpen();
+  }
+
   /**
    * Takes connections of other directors. One that is here with a newer packet stays as it is. A
    * half-open one changes no established one, and implies its client's template. A server that is

@@ -793,6 +793,45 @@ class RecordsTest {
   }
 
   @Test
+  void aPeersHandshakeIsNotSentBackUnlessAPacketHasContinuedIt() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.DR));
+      byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
+      byte[] _ = r.forward(r.master, r.request(2, SYN, 0));
+      assertThat(r.share()).hasSize(2);
+      assertThat(r.backup.plane.connectionStore().ownHalfOpen()).isEmpty();
+
+      r.backup.plane.setClock(1001);
+      byte[] _ = r.forward(r.backup, r.request(2, SYN, 0));
+      assertThat(r.backup.plane.connectionStore().ownHalfOpen()).hasSize(1);
+    });
+  }
+
+  /** Earlier releases send a handshake back, which may arrive between the next SYN and its ACK. */
+  @Test
+  void anEndedEntryKeepsAnOlderCopyOutUntilTheCookieIsAnswered() {
+    run(r -> {
+      Features proxied = Features.NONE.withSynProxy(SynProxy.ON);
+      List<Real> servers = servers(ForwardingMethod.FULLNAT, ClientAddress.HIDDEN);
+      r.apply(table("rr", Persistence.NONE, proxied, servers));
+      long cookie = Segment.of(r.forward(r.master, r.request(1, SYN, 0))).sequence();
+      Segment call = Segment.of(r.forward(r.master, r.request(1, ACK, cookie + 1)));
+      byte[] _ = r.forward(r.master, call.answer(500, call.sequence() + 1, SYN | ACK));
+      List<SharedConnection> echo = r.records();
+      close(r, r.master, call, cookie + 1);
+      r.master.plane.setClock(1000.3);
+
+      Segment again = r.request(1, SYN, 0).next(70_000, 0, SYN);
+      long next = Segment.of(r.forward(r.master, again)).sequence() + 1;
+      var _ = r.master.plane.connectionStore().enter(older(echo, 30));
+
+      assertThat(states(r.master)).containsExactly("TIME_WAIT");
+      assertThat(Segment.of(r.forward(r.master, again.next(70_001, next, ACK))).flags())
+          .isEqualTo(SYN);
+    });
+  }
+
+  @Test
   void aHandshakeThatAPeerSendsBackChangesNothing() {
     run(r -> {
       List<Real> one = List.of(server(11, ForwardingMethod.FULLNAT, ClientAddress.HIDDEN));

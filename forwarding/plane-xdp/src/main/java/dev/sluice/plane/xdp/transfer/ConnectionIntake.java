@@ -45,6 +45,7 @@ final class ConnectionIntake {
   private final int jiffiesPerSecond;
   private final SharedConnections.CopyListener listener;
   private final AddressBytes.Secrets secrets;
+  private final PeerHandshakes peerHandshakes;
   private final SipCalls calls;
   private final ClientDestinations destinations;
   private final PortClashes clashes = new PortClashes();
@@ -60,7 +61,9 @@ final class ConnectionIntake {
       ServiceTables tables,
       IntSupplier clock,
       int jiffiesPerSecond,
-      SharedConnections.CopyListener listener) {
+      SharedConnections.CopyListener listener,
+      PeerHandshakes peerHandshakes) {
+    this.peerHandshakes = peerHandshakes;
     this.maps = maps;
     this.tables = tables;
     this.clock = clock;
@@ -218,7 +221,11 @@ final class ConnectionIntake {
 
     int seen = now - (int) ((long) c.idle() * jiffiesPerSecond / 100);
     writer.add(first, second, port, place.service, place.real, c.state(), seen, kind, local);
-    return key(first, second, port, place.service, ipv6);
+    long key = key(first, second, port, place.service, ipv6);
+    if (isHalfOpen(c)) {
+      peerHandshakes.add(key, seen);
+    }
+    return key;
   }
 
   /** The key of such an entry: {@code make_flow} in stages/flow.h. */

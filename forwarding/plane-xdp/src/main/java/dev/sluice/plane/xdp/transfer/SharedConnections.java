@@ -1,5 +1,6 @@
 package dev.sluice.plane.xdp.transfer;
 
+import java.util.function.Predicate;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
@@ -64,6 +65,7 @@ public final class SharedConnections implements ConnectionStore {
   private final ConnectionChanges marks;
   private final ConnectionIntake intake;
   private final RecordIntake records;
+  private final PeerHandshakes peerHandshakes = new PeerHandshakes();
   private final SipCalls calls;
   private final ClientDestinations destinations;
   private final LocalPorts ports;
@@ -117,12 +119,12 @@ public final class SharedConnections implements ConnectionStore {
       Supplier<int[]> timeouts,
       int jiffiesPerSecond,
       CopyListener listener) {
-    intake = new ConnectionIntake(maps, tables, clock, jiffiesPerSecond, listener);
+    intake = new ConnectionIntake(maps, tables, clock, jiffiesPerSecond, listener, peerHandshakes);
     records =
         new RecordIntake(
             maps,
             readings,
-            new ConnectionIntake(maps, tables, clock, jiffiesPerSecond, listener),
+            new ConnectionIntake(maps, tables, clock, jiffiesPerSecond, listener, peerHandshakes),
             clock);
     this.maps = maps;
     this.table = table;
@@ -367,11 +369,20 @@ public final class SharedConnections implements ConnectionStore {
   /** Those of older clients lie there, too, whose handshake will hardly be completed any more. */
   @Override
   public List<SharedConnection> halfOpen() {
-    return handshakes(Duration.ZERO, HALF_OPEN, PAGE);
+    return handshakes(Duration.ZERO, HALF_OPEN, PAGE, _ -> true);
+  }
+
+  @Override
+  public List<SharedConnection> ownHalfOpen() {
+    return handshakes(
+        Duration.ZERO,
+        HALF_OPEN,
+        PAGE,
+        entry -> !peerHandshakes.contains(halfOpenKey(entry), entry.seen()));
   }
 
   private synchronized List<SharedConnection> handshakes(
-      Duration youngest, Duration oldest, int most) {
+      Duration youngest, Duration oldest, int most, Predicate<ConnectionTable.Entry> wanted) {
     if (closed) {
       return List.of();
     }
@@ -385,7 +396,7 @@ public final class SharedConnections implements ConnectionStore {
               ? null
               : server(names, entry.service(), entry.real());
       // In a flood the programs write no IPv6 client down.
-      if (server != null && !entry.client().isAnyLocalAddress()) {
+      if (server != null && !entry.client().isAnyLocalAddress() && wanted.test(entry)) {
         byte[] client = entry.client().getAddress();
         found.add(
             new SharedConnection(
@@ -402,10 +413,13 @@ public final class SharedConnections implements ConnectionStore {
     return found;
   }
 
+  private long halfOpenKey(ConnectionTable.Entry entry) {
+    return SharedMemory.getLong(maps.embryos, entry.way() * Layout.Conn.SIZE + Layout.Conn.KEY);
+  }
+
   private @Nullable LocalPort halfOpenPort(ConnectionTable.Entry entry, Server server) {
-    long key = SharedMemory.getLong(maps.embryos, entry.way() * Layout.Conn.SIZE + Layout.Conn.KEY);
     return server.method() == ForwardingMethod.FULLNAT
-        ? ports.of(key, true, entry.way(), server, null)
+        ? ports.of(halfOpenKey(entry), true, entry.way(), server, null)
         : null;
   }
 
@@ -545,7 +559,7 @@ public final class SharedConnections implements ConnectionStore {
     int ahead =
         (int) (timeouts.get()[ConnectionState.ESTABLISHED.number()] * 100L / jiffiesPerSecond);
     List<SharedConnection> orphans = new ArrayList<>();
-    for (SharedConnection c : handshakes(youngest, oldest, Integer.MAX_VALUE)) {
+    for (SharedConnection c : handshakes(youngest, oldest, Integer.MAX_VALUE, _ -> true)) {
       if (c.state() == ConnectionState.SYN_RECV || c.state() == ConnectionState.SYNACK) {
         orphans.add(
             new SharedConnection(
