@@ -267,7 +267,8 @@ static __always_inline int enter_migrated(struct flow *f, const struct migrated_
 /*
  * Does the flow go to this server by full NAT, from a port of ours? A director that reaches the server by another
  * method keeps no port in its copy. If that copy came back and replaced the entry, the next packet would get
- * another port, and the server would reset the connection.
+ * another port, and the server would reset the connection. The copy of an ended connection has no port either if the
+ * sender has given that port out again, and it must still end our entry.
  */
 __noinline int has_port_to(struct flow *f, __u32 real)
 {
@@ -291,7 +292,7 @@ __noinline int migrate_conn(struct migrated_conn *h)
 	lock = lock_key(&f);
 	if (!lock)
 		return ONE_HOMELESS;
-	if (is_opening(&f, h) || (config.features & FEATURE_FULL && has_port_to(&f, h->real)))
+	if (is_opening(&f, h) || (config.features & FEATURE_FULL && !is_over(h->state) && has_port_to(&f, h->real)))
 		room = ROOM_MADE;
 	else
 		room = enter_migrated(&f, h, 0);

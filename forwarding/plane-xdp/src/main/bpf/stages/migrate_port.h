@@ -47,7 +47,8 @@ enum port_outcome {
 
 /*
  * The other director may have evicted a handshake, a closing connection or a UDP flow, and given its port out again.
- * If it serves the holder's service, it may also have seen the end of an established connection that we have missed.
+ * If it serves the holder's service, it may also have seen the end of an established connection, whose report we have
+ * missed or get later.
  */
 static __always_inline int gives_port_up(struct conn *holder, struct flow *f)
 {
@@ -56,7 +57,9 @@ static __always_inline int gives_port_up(struct conn *holder, struct flow *f)
 
 	if (is_half_open(state))
 		return older >= 0;
-	return is_over(state) || (older > (__s32)config.settle && (!is_active(state) || is_served_elsewhere(holder)));
+	if (is_over(state) || (older >= 0 && is_served_elsewhere(holder)))
+		return 1;
+	return older > (__s32)config.settle && !is_active(state);
 }
 
 /*

@@ -628,6 +628,30 @@ class RecordsTest {
     });
   }
 
+  /** The master gives a port out again as soon as both sides have finished. */
+  @Test
+  void theEndOfAConnectionReachesTheBackupAfterItsLocalPortHasChangedHands() {
+    run(r -> {
+      List<Real> one = List.of(server(11, ForwardingMethod.FULLNAT, ClientAddress.HIDDEN));
+      r.apply(table("rr", Persistence.NONE, Features.NONE, one));
+      Segment syn = open(r, r.master, 1).syn();
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+      copyTable(r);
+      close(r, r.master, syn, 501);
+      var _ = r.records();
+      ConnectionStore store = r.master.plane.connectionStore();
+      long _ = store.look();
+      List<SharedConnection> withoutPort =
+          store.changed(0, 0).connections().stream()
+              .map(c -> new SharedConnection(c.server(), c.clientHigh(), c.clientLow(), c.clientPort(), c.state(), c.idle(), null))
+              .toList();
+
+      var _ = r.backup.plane.connectionStore().enter(withoutPort);
+
+      assertThat(states(r.backup)).containsExactly("TIME_WAIT");
+    });
+  }
+
   /** The master was frozen. Meanwhile the client has used its port again, at another server. */
   @Test
   void aClosedEntryDoesNotTakeTheSegmentsOfAnAwaitedConnection() {
