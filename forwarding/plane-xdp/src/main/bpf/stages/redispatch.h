@@ -145,6 +145,11 @@ __noinline int classify_reuse(struct opening *o, struct conn *c)
 	return doubtful ? SYN_DOUBTFUL : SYN_BEGINS;
 }
 
+static __always_inline int is_drained(const struct real *real)
+{
+	return (real->flags & (REAL_REMOVED | REAL_LOST | REAL_DRAINED | REAL_ENDED)) == (REAL_LOST | REAL_DRAINED);
+}
+
 /* An enum syn_meaning. Sets o->meta to the entry's, and o->from to the server that a handshake leaves. */
 __noinline int classify_syn(struct opening *o)
 {
@@ -165,7 +170,8 @@ __noinline int classify_syn(struct opening *o)
 	answered = k && k->progress.state == HANDSHAKE_ANSWERED;
 	if (!answered && !is_paused_or_down(real) && o->flow.now - READ(h.conn->seen) >= REPEATED_AFTER)
 		watch_syn(o->meta & REAL_MASK, o->flow.now, 1);
-	if (o->has_data)
+	/* The server repeats its SYN-ACK when the client repeats its SYN, so the client may be connected by now. */
+	if (o->has_data || (answered && is_drained(real)))
 		return SYN_STAYS;
 	if (state_of(o->meta) == ST_SYNACK) /* also by secure_tcp, after a SYN-ACK */
 		return answered ? SYN_ORDINARY : SYN_STAYS;

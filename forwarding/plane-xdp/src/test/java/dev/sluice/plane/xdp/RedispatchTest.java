@@ -379,6 +379,23 @@ class RedispatchTest {
   }
 
   @Test
+  void aDrainedServerKeepsTheHandshakeThatItHasAnswered() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.serve(3);
+          Segment syn = r.syn(1000);
+          Segment sent = r.forward(syn);
+          r.forward(acceptance(sent));
+          r.pass(1);
+          int server = r.serverOf(syn);
+          r.lose(server, Lost.DRAINED);
+          assertThat(r.serverOf(syn)).isEqualTo(server);
+          assertThat(r.forward(syn).port()).isEqualTo(sent.port());
+        });
+  }
+
+  @Test
   void aServerThatHasAnsweredKeepsItsClientThoughItRefusesADuplicate() {
     with(
         TRANSLATING,
