@@ -48,7 +48,6 @@ abstract sealed class Client permits TcpClient, UdpClient {
   byte[] request = new byte[Messages.REQUEST_BYTES];
   int answers;
   boolean failed;
-  boolean repeatedSyn;
   private Tally.Cell cell;
   private long begunNanos;
   private boolean waiting;
@@ -138,7 +137,7 @@ abstract sealed class Client permits TcpClient, UdpClient {
     String why = "server %d answered instead of %d".formatted(now.server(), before.server());
     long since = Math.min(before.begunNanos(), begunNanos);
     return Optional.of(
-        new Failure(Outcome.OTHER_SERVER, why, connection, before.server(), first, since, false));
+        new Failure(Outcome.OTHER_SERVER, why, connection, before.server(), first, since));
   }
 
   /** Describes a failure of the current request at this moment, without counting it. */
@@ -149,8 +148,7 @@ abstract sealed class Client permits TcpClient, UdpClient {
         connection,
         lastAnswer == null ? 0 : lastAnswer.server(),
         openedNanos,
-        begunNanos,
-        repeatedSyn);
+        begunNanos);
   }
 
   /** Counts a failure, and leaves the connection open. */

@@ -144,6 +144,7 @@ final class Events {
       network.readmit(director.host());
       servers.start(ServerFarm.idOf(subject, true));
     }
+    timeline.end(Condition.DIRECTOR_CUT_OFF);
     director.start();
     if (director.equals(pair.master)) {
       awaitPreemption();
@@ -165,20 +166,16 @@ final class Events {
           return !unmoved;
         });
     timeline.begin(Condition.VIPS_MOVE, 0, lastUnmoved[0]);
-    awaitOnlyMaster();
-  }
-
-  private void awaitOnlyMaster() {
     await("lb1 to be the only master", pair::hasOnlyFirstMaster);
-    timeline.end(Condition.VIPS_MOVE, Condition.TWO_MASTERS);
+    timeline.end(Condition.VIPS_MOVE);
   }
 
   /** Stops the daemon for a moment; in a pause, its machine is also silent. */
   private void suspend(Director director, Step step) {
     boolean machine = step.action() == Action.PAUSE;
-    if (director.equals(pair.master)) {
+    boolean master = director.equals(pair.master);
+    if (master) {
       begin(Condition.VIPS_MOVE);
-      begin(Condition.TWO_MASTERS);
     }
     if (machine) {
       begin(Condition.DIRECTOR_CUT_OFF);
@@ -187,12 +184,20 @@ final class Events {
       network.isolate(director.host());
     }
     director.process().signal("STOP");
-    Run.pass(Pair.FREEZE);
+    long resumeNanos = System.nanoTime() + Pair.FREEZE.toNanos();
+    if (master) {
+      await("lb2 to take over", () -> pair.holdsAll(pair.backup));
+      timeline.end(Condition.VIPS_MOVE);
+    }
+    Run.pass(Duration.ofNanos(Math.max(0, resumeNanos - System.nanoTime())));
     if (machine) {
       network.readmit(director.host());
     }
     director.process().signal("CONT");
-    awaitOnlyMaster();
+    timeline.end(Condition.DIRECTOR_CUT_OFF);
+    if (master) {
+      awaitPreemption();
+    }
     awaitReady();
   }
 
@@ -220,7 +225,7 @@ final class Events {
           Run.pass(POLL_INTERVAL);
           return pair.isReady() && usesAllServers(pair.backup) && usesAllServers(pair.master);
         });
-    timeline.end(Condition.DIRECTOR_CUT_OFF, Condition.SERVER_DOWN, Condition.SERVER_DRAINED);
+    timeline.end(Condition.SERVER_DOWN, Condition.SERVER_DRAINED);
   }
 
   private static boolean usesAllServers(Director director) {

@@ -23,7 +23,6 @@ enum KnownCase {
   DATAGRAM_WHILE_THE_VIP_MOVES,
   YOUNG_UDP_FLOW_IN_A_TAKEOVER,
   NEW_CLIENT_AT_BOTH_DIRECTORS,
-  REPEATED_SYN_AT_TWO_MASTERS,
   ENTRY_OF_A_CUT_OFF_DIRECTOR,
   ENTRY_OF_A_DEAD_SERVER,
   INSTANCE_FLAPPING,
@@ -51,14 +50,7 @@ enum KnownCase {
         outages(service, failure.openedNanos() - TRANSIT_NANOS, failure.failedNanos(), timeline)
             .filter(outage -> failure.server() == 0 || failure.server() == outage.server)
             .anyMatch(outage -> failure.openedNanos() < outage.fromNanos + TRANSIT_NANOS);
-    if (died && failure.outcome() != Outcome.REFUSED) {
-      return Optional.of(CONNECTION_OF_A_DEAD_SERVER);
-    }
-    boolean twice = failure.repeatedSyn() && failure.server() == 0;
-    long opened = failure.openedNanos();
-    return when(
-        twice && timeline.held(Condition.TWO_MASTERS, opened, opened + TRANSIT_NANOS),
-        REPEATED_SYN_AT_TWO_MASTERS);
+    return when(died && failure.outcome() != Outcome.REFUSED, CONNECTION_OF_A_DEAD_SERVER);
   }
 
   private static Optional<KnownCase> ofChangedServer(
@@ -111,7 +103,7 @@ enum KnownCase {
   /** The case that explains a problem in {@code status} after the traffic has ended. */
   static Optional<KnownCase> ofProblem(Json problem) {
     String code = problem.get("code").text();
-    if (code.equals("packets_dropped") && problem.get("summary").text().contains("collision")) {
+    if (code.equals("packets_dropped") && problem.get("summary").text().contains("(collision)")) {
       return Optional.of(SECOND_CONNECTIONS_DROPPED);
     }
     return when(code.equals("instance_flapping"), INSTANCE_FLAPPING);

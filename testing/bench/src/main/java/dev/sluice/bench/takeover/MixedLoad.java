@@ -151,7 +151,8 @@ final class MixedLoad extends Load {
         .add(new Ended(connection, server, client.failed, client.openedNanos, System.nanoTime()));
     boolean shared = sharing.remove(client) || connection.origin() == Origin.SHARED_PORT;
     Client session = sessions.remove(client);
-    if (session != null && session.connection.kind() == Kind.FTP_LOGIN) {
+    if (session != null && (session.connection.kind() == Kind.FTP_LOGIN || client.failed)) {
+      // After a failed transfer the client logs in again: its session's server may be gone.
       session.askLater(0, true);
     } else if (session != null) {
       super.onIdle(session);

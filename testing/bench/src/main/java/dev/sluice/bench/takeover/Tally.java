@@ -28,7 +28,6 @@ final class Tally {
    * @param server the one that had answered this client before; 0: none had
    * @param openedNanos when it connected; after a change of server, when the client first came
    * @param sinceNanos when the request began; after a change of server, the request before it
-   * @param repeatedSyn whether the connection was established only after a repeated SYN
    */
   record Failure(
       Outcome outcome,
@@ -37,7 +36,6 @@ final class Tally {
       int server,
       long openedNanos,
       long sinceNanos,
-      boolean repeatedSyn,
       long failedNanos) {
     /** A failure at this moment. */
     Failure(
@@ -46,8 +44,7 @@ final class Tally {
         Connection connection,
         int server,
         long openedNanos,
-        long sinceNanos,
-        boolean repeatedSyn) {
+        long sinceNanos) {
       this(
           outcome,
           detail,
@@ -55,7 +52,6 @@ final class Tally {
           server,
           openedNanos,
           sinceNanos,
-          repeatedSyn,
           System.nanoTime());
     }
   }

@@ -10,13 +10,11 @@ import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
-import java.time.Duration;
 import java.util.Optional;
 
 /** A client over TCP. It repeats nothing: only its kernel does. */
 final class TcpClient extends Client {
   private static final int DIALOG_EXCHANGES = 3;
-  private static final Duration SYN_TIMEOUT = Duration.ofSeconds(1);
 
   private final SocketChannel channel;
   private final ByteBuffer answer = ByteBuffer.allocate(Messages.ANSWER_BYTES);
@@ -56,7 +54,6 @@ final class TcpClient extends Client {
   private void onConnected() throws IOException {
     if (channel.finishConnect()) {
       load.loop.watch(channel, SelectionKey.OP_READ, () -> attempt(Outcome.RESET, this::read));
-      repeatedSyn = System.nanoTime() - openedNanos >= SYN_TIMEOUT.toNanos();
       load.onConnected(this);
       attempt(Outcome.RESET, () -> ask(endsAfterNextAnswer()));
     }

@@ -19,9 +19,7 @@ final class Timeline {
   enum Condition {
     PACKET_LOSS,
     VIPS_MOVE,
-    /** From the start of a master's freeze or pause until it has won the VIPs back. */
-    TWO_MASTERS,
-    /** From a director's sudden end or isolation until it is in sync again. */
+    /** From a director's sudden end or isolation until it starts or resumes. */
     DIRECTOR_CUT_OFF,
     /** From a server's end until both directors use it again. */
     SERVER_DOWN,

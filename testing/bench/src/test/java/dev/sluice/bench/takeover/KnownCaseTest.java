@@ -91,7 +91,7 @@ class KnownCaseTest {
     Connection connection = connection(service, origin);
     return KnownCase.of(
         new Failure(
-            outcome, "", connection, server, nanos(opened), nanos(opened), false, nanos(failed)),
+            outcome, "", connection, server, nanos(opened), nanos(opened), nanos(failed)),
         timeline);
   }
 
