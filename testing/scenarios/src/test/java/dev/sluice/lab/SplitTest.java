@@ -65,8 +65,20 @@ class SplitTest {
           // It has to check them again before it can judge the loser's connections.
           List.of(SERVERS).forEach(server -> a.awaitRealEverywhere(server, "down"));
         },
-        busy -> heal(pair, line.equals("use_vmac") ? busy : List.of()));
-    outlive(pair, "freeze", () -> a.process().signal("STOP"), _ -> a.process().signal("CONT"));
+        busy -> {
+          heal(pair, line.equals("use_vmac") ? busy : List.of());
+          awaitMaster(a);
+          pair.lab.await("b to yield", () -> !pair.b.holds(VIP) && !pair.b.holds(SECOND_VIP));
+        });
+    outlive(
+        pair,
+        "freeze",
+        () -> a.process().signal("STOP"),
+        _ -> {
+          a.process().signal("CONT");
+          pair.lab.await(
+              "a to wait for b's connections", () -> !a.holds(VIP) && !a.holds(SECOND_VIP));
+        });
   }
 
   /**
@@ -110,12 +122,11 @@ class SplitTest {
     idle.pause();
 
     end.accept(busy);
-    awaitMaster(pair.a);
-    pair.lab.await("b to yield", () -> !pair.b.holds(VIP) && !pair.b.holds(SECOND_VIP));
     List.of(SERVERS).forEach(server -> pair.a.awaitRealEverywhere(server, "up"));
     pair.lab.await("a new client to be served meanwhile", () -> pair.serves(VIP));
     winner.exec("nft", "delete table inet late");
     pair.awaitReady();
+    awaitMaster(pair.a);
 
     idle.resume();
     for (HeldConnections clients : List.of(busy.getFirst(), busy.getLast(), idle)) {

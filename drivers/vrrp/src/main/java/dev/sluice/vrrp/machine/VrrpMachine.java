@@ -41,6 +41,7 @@ import java.util.List;
  * MASTER  sync group has a new member that follows another master ........ BACKUP (prio 0)
  * MASTER  another owner does not yield ................................... BACKUP, counts as 254
  * MASTER  overslept Master_Down_Interval ................................. MASTER, listens first
+ * MASTER  the same, and hears a successor, with connection sync .......... BACKUP, preempts later
  * MASTER  told to leave (switchover) ..................................... MASTER, offers (prio 0)
  * MASTER  offers, another router speaks .................................. BACKUP, stands back
  * MASTER  told to give way, or barred and an advert loses ................ MASTER, offers (prio 0)

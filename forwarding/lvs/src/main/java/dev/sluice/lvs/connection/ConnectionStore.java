@@ -96,7 +96,9 @@ public interface ConnectionStore {
     return List.of();
   }
 
-  /** Like {@link #halfOpen}, without those that a peer has sent and that no packet has continued. */
+  /**
+   * Like {@link #halfOpen}, without those that a peer has sent and that no packet has continued.
+   */
   default List<SharedConnection> ownHalfOpen() {
     return halfOpen();
   }

@@ -643,7 +643,15 @@ class RecordsTest {
       long _ = store.look();
       List<SharedConnection> withoutPort =
           store.changed(0, 0).connections().stream()
-              .map(c -> new SharedConnection(c.server(), c.clientHigh(), c.clientLow(), c.clientPort(), c.state(), c.idle(), null))
+              .map(c ->
+                  new SharedConnection(
+                      c.server(),
+                      c.clientHigh(),
+                      c.clientLow(),
+                      c.clientPort(),
+                      c.state(),
+                      c.idle(),
+                      null))
               .toList();
 
       var _ = r.backup.plane.connectionStore().enter(withoutPort);

@@ -45,14 +45,7 @@ final class Tally {
         int server,
         long openedNanos,
         long sinceNanos) {
-      this(
-          outcome,
-          detail,
-          connection,
-          server,
-          openedNanos,
-          sinceNanos,
-          System.nanoTime());
+      this(outcome, detail, connection, server, openedNanos, sinceNanos, System.nanoTime());
     }
   }
 

@@ -90,8 +90,7 @@ class KnownCaseTest {
       Service service, Origin origin, Outcome outcome, int server, int opened, int failed) {
     Connection connection = connection(service, origin);
     return KnownCase.of(
-        new Failure(
-            outcome, "", connection, server, nanos(opened), nanos(opened), nanos(failed)),
+        new Failure(outcome, "", connection, server, nanos(opened), nanos(opened), nanos(failed)),
         timeline);
   }
 
