@@ -26,7 +26,10 @@ final class Effects {
       }
       case Effect.OpenPlane _ -> to.plane.open();
       case Effect.ConfigurePlane e -> to.plane.configure(e.spec());
-      case Effect.HoldResets e -> to.plane.holdResets(e.hold());
+      case Effect.HoldResets e -> {
+        to.plane.holdResets(e.hold());
+        to.sync.holdResets(e.hold().held());
+      }
       case Effect.KeepOnLoopback e -> to.loopback.keep(e.vips());
       case Effect.RunChecks e -> to.checks.apply(e.targets());
       case Effect.ProbeChecks e -> to.checks.probe(e.checks());

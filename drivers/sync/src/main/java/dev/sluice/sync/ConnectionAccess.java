@@ -31,8 +31,8 @@ public interface ConnectionAccess {
     var _ = enter(handshakes);
   }
 
-  /** Whether addresses are changing hands between directors. Must not block. */
-  default boolean isHandingOver() {
+  /** Whether addresses are changing hands, or resets are held back. Must not block. */
+  default boolean awaitsPeers() {
     return false;
   }
 

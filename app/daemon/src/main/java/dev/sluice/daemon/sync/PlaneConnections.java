@@ -40,6 +40,7 @@ final class PlaneConnections implements ConnectionAccess {
   private final ConnectionStore none = new NoConnections();
   private final AtomicInteger waitingRecords = new AtomicInteger();
   private volatile Sharing sharing = Sharing.ALL;
+  private volatile boolean holdsResets;
 
   /** What was last handed to a plane. */
   private record Handed(Plane plane, Recording recording) {}
@@ -71,6 +72,11 @@ final class PlaneConnections implements ConnectionAccess {
     sharing = next;
   }
 
+  /** Sets whether the plane holds resets back until a peer's connections have come. */
+  void holdResets(boolean held) {
+    holdsResets = held;
+  }
+
   /** Null: a plane is still to come. */
   private @Nullable ConnectionStore all() {
     Plane of = plane.get();
@@ -84,8 +90,8 @@ final class PlaneConnections implements ConnectionAccess {
   }
 
   @Override
-  public boolean isHandingOver() {
-    return sharing.changing();
+  public boolean awaitsPeers() {
+    return sharing.changing() || holdsResets;
   }
 
   @Override
@@ -196,7 +202,12 @@ final class PlaneConnections implements ConnectionAccess {
   public void enterRecords(List<SharedConnection> handshakes) {
     ConnectionStore present = store();
     List<SharedConnection> left = present == null ? List.of() : present.enterRecords(handshakes);
-    if (left.isEmpty() || waitingRecords.get() > MAX_WAITING_RECORDS) {
+    if (left.isEmpty()) {
+      return;
+    }
+    if (waitingRecords.get() > MAX_WAITING_RECORDS) {
+      // If the socket overflows meanwhile, the gaps in the records' numbers report the loss.
+      var _ = enter(left);
       return;
     }
     long arrived = clock.getAsLong();

@@ -180,6 +180,11 @@ public final class SyncService implements SyncSource, AutoCloseable {
     }
   }
 
+  /** While resets are held back, the director hears of each round of connections. */
+  public void holdResets(boolean held) {
+    connections.holdResets(held);
+  }
+
   /** The way to this director's connections, for another protocol. */
   public ConnectionAccess access() {
     return connections.ofOthers();

@@ -79,12 +79,17 @@ final class ChangeScanner implements Runnable {
     }
   }
 
-  /** Ends idling, and has those that wait in {@link #after} look at their {@code urgent} again. */
+  /** A state has changed; see {@link #wakeSenders} and {@link #wasWokenRecently}. */
   void wake() {
+    wokenAt = System.nanoTime();
+    wakeSenders();
+  }
+
+  /** Ends idling, and has those that wait in {@link #after} look at their {@code urgent} again. */
+  void wakeSenders() {
     lock.lock();
     try {
       activeAt = System.nanoTime();
-      wokenAt = activeAt;
       work.signal();
       change.signalAll();
     } finally {

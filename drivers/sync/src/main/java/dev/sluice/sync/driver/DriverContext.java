@@ -113,11 +113,11 @@ final class DriverContext implements LinkHost {
   }
 
   /**
-   * Whether addresses are changing hands, or a director or a link has just changed its state. Only
+   * Whether the director awaits its peers, or a director or a link has just changed its state. Only
    * then does anybody wait for the next round or record.
    */
   boolean isUrgent() {
-    return scanner.wasWokenRecently() || access.isHandingOver();
+    return scanner.wasWokenRecently() || access.awaitsPeers();
   }
 
   @Override

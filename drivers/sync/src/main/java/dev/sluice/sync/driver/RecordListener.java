@@ -15,6 +15,7 @@ import dev.sluice.sync.machine.Timing;
 import java.lang.foreign.Arena;
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -166,7 +167,9 @@ final class RecordListener {
         more |= count == in.capacity();
       }
     } while (more && System.nanoTime() - began < MAX_TURN_NANOS);
-    if (entered && !more && !shared.isUrgent()) {
+    if (more) {
+      LockSupport.parkNanos(MAX_TURN_NANOS);
+    } else if (entered && !shared.isUrgent()) {
       LockSupport.parkNanos(REST_NANOS);
     }
   }
@@ -175,8 +178,7 @@ final class RecordListener {
   private boolean enter(DatagramBatch in, int count) {
     List<SharedConnection> accepted = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      var record = ConnectionRecord.of(in.get(i));
-      SharedConnection connection = record == null ? null : accept(record);
+      SharedConnection connection = accept(in.get(i));
       if (connection != null) {
         accepted.add(connection);
       }
@@ -187,10 +189,12 @@ final class RecordListener {
     return !accepted.isEmpty();
   }
 
-  private @Nullable SharedConnection accept(ConnectionRecord record) {
+  private @Nullable SharedConnection accept(ByteBuffer datagram) {
+    long channel = ConnectionRecord.channelOf(datagram);
     for (ReceiverDriver peer : peers) {
-      if (peer.records.id() == record.channel()) {
-        return peer.records.accept(record, System.nanoTime());
+      if (peer.records.id() == channel) {
+        var record = ConnectionRecord.of(datagram);
+        return record == null ? null : peer.records.accept(record, System.nanoTime());
       }
     }
     return null;

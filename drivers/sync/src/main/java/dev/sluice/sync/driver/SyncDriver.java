@@ -188,7 +188,10 @@ public final class SyncDriver implements AutoCloseable {
 
   /** Wakes the links, because the {@link TrafficExchange} has a message for them. */
   public void onTrafficDue() {
-    onSharingChanged();
+    Running now = running;
+    if (now != null) {
+      now.shared.scanner.wakeSenders();
+    }
   }
 
   /** Has the connections scanned soon, as others are to be sent now. */

@@ -27,7 +27,7 @@ public final class ConnectionRecord {
   public static final int BYTES = RecordLayout.Record.SIZE;
 
   /** The length of the short form, which leaves out what most IPv4 connections do not need. */
-  public static final int SHORT_BYTES = ShortRecord.SIZE;
+  private static final int SHORT_BYTES = ShortRecord.SIZE;
 
   /** The length of the array that {@link #copyServerFields} fills. */
   static final int SERVER_WORDS = 6;
@@ -95,9 +95,20 @@ public final class ConnectionRecord {
     return random << 2 | 2;
   }
 
-  /** The number that the recipient has given its sender. */
-  public long channel() {
-    return bytes.getLong(RecordLayout.Record.CHANNEL);
+  /**
+   * The number that the recipient has given a datagram's sender; 0: it is no record. This copies
+   * nothing, so a stranger's datagram costs little.
+   *
+   * @param datagram in network byte order
+   */
+  public static long channelOf(ByteBuffer datagram) {
+    int start = datagram.position();
+    return Long.reverseBytes(
+        switch (datagram.remaining()) {
+          case BYTES -> datagram.getLong(start + RecordLayout.Record.CHANNEL);
+          case SHORT_BYTES -> datagram.getLong(start + ShortRecord.CHANNEL);
+          default -> 0;
+        });
   }
 
   /** Whether its sender has this key. Nothing else in it counts before. */

@@ -403,7 +403,6 @@ public final class XdpPlane implements Plane {
     configureLike(before);
     var _ = write(desired);
     before.copied = true;
-    before.shared.leaveRecordsToOwner(true);
     migration.prepare(tables);
     boolean firstFullNat = maps.hasFullNat() && !before.maps.hasFullNat();
     return () -> {
@@ -431,6 +430,7 @@ public final class XdpPlane implements Plane {
 
   /** Stops sweeping, as another plane is about to take over. */
   public void pauseSweeps() {
+    shared.leaveRecordsToOwner(true);
     sweeper.pause();
   }
 

@@ -193,7 +193,7 @@ final class RecordRig implements AutoCloseable {
         .isEqualTo(~Ip4.sum(ip, udp, ip.length - udp, 0) & 0xffff);
     assertThat(bytes.getShort(udp + 2)).isEqualTo((short) PORT);
     ConnectionRecord record = requireNonNull(ConnectionRecord.of(bytes.position(udp + 8)));
-    assertThat(record.channel()).isEqualTo(channel);
+    assertThat(ConnectionRecord.channelOf(bytes)).isEqualTo(channel);
     assertThat(record.isSignedBy(KEY)).isTrue();
     assertThat(System.nanoTime() - record.nanos()).isBetween(0L, 60_000_000_000L);
     return record;

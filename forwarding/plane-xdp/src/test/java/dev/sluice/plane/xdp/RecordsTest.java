@@ -173,6 +173,11 @@ class RecordsTest {
       assertThat(r.backup.plane.connections(100))
           .extracting(Plane.Connection::real)
           .containsExactly(kept.key());
+
+      r.backup.plane.pauseSweeps();
+      assertThat(store.enterRecords(records)).as("while a larger plane takes over").hasSize(2);
+      r.backup.plane.resumeSweeps();
+      assertThat(store.enterRecords(records)).hasSize(1);
     });
   }
 

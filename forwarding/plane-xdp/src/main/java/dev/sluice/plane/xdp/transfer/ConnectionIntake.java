@@ -32,8 +32,8 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enters the connections of other directors. One thread uses it, which has to be the plane's unless
- * it says where the servers are.
+ * Enters the connections of other directors. An instance belongs to one thread. Only the plane's
+ * thread may have it look servers up; other threads pass in their own lookup.
  */
 final class ConnectionIntake {
   /** As many as a plane may have: a peer with more is wrong. */
@@ -91,7 +91,7 @@ final class ConnectionIntake {
     return enter(connections, server -> places.computeIfAbsent(server, lookUp), now);
   }
 
-  /** The same without a look into the plane's own lists of services and servers. */
+  /** The same with the caller's lookup of servers, so that any thread may do it. */
   Entered enter(List<SharedConnection> connections, Function<Server, Place> places, int now) {
     int unknown = 0;
     int crowded = 0;

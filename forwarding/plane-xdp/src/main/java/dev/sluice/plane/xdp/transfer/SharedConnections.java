@@ -526,7 +526,7 @@ public final class SharedConnections implements ConnectionStore {
         markedWith = readings.names();
         markServices(Layout.Service.ELSEWHERE, servedByPeers);
       }
-      markedElsewhere = servedByPeers; // the same object next time, and soon compared
+      markedElsewhere = servedByPeers; // comparing a set with itself takes no time
     }
   }
 
@@ -548,7 +548,7 @@ public final class SharedConnections implements ConnectionStore {
                 : Set.of(Part.MIGRATION));
   }
 
-  /** While a larger plane copies this one, only the owner knows which of the two needs a record. */
+  /** While a larger plane takes over, only the owner knows which of the two needs a record. */
   public void leaveRecordsToOwner(boolean on) {
     records.suspend(on || closed);
   }
