@@ -60,7 +60,7 @@ public final class ConnectionSyncBuilder extends BlockValues {
           .absentIsError()
           .since("sluice")
           .meaning(
-              "The port for TCP, and for the UDP records of new connections; the same on every director.");
+              "The port for TCP, and for the UDP records of new connections and copies of adverts; the same on every director.");
 
   private static final Setting<Duration> SYNC_WAIT =
       TABLE
