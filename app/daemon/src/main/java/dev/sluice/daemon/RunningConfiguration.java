@@ -156,6 +156,9 @@ final class RunningConfiguration {
   }
 
   private void direct(Configuration next) {
+    if (next.connectionSync() != null && parts.choice.forbidsConnectionSync()) {
+      parts.advertKeys.read(next.connectionSync().key());
+    }
     var predecessor =
         new Environment.Predecessor(
             parts.plane.isLeftBehind(),

@@ -1,5 +1,6 @@
 package dev.sluice.daemon;
 
+import dev.sluice.daemon.sync.AdvertKeyReader;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.token.Tokens;
@@ -96,6 +97,7 @@ final class Subsystems {
   final VrrpService vrrp;
   final BfdService bfd;
   final SyncService sync;
+  final AdvertKeyReader advertKeys;
   final AnnounceService announced;
   final ServiceWatch watch;
   final ServiceFacts services;
@@ -152,6 +154,7 @@ final class Subsystems {
     sync =
         new SyncService(
             director, coreExecutor, plane::get, this::append, this::ownTraffic, vrrp::copyKeys);
+    advertKeys = new AdvertKeyReader(vrrp::copyKeys);
     announced = new AnnounceService(director, this::append);
     watch =
         new ServiceWatch(director.view(), core::soon, this::append, director::post, vrrp::announce);

@@ -64,6 +64,12 @@ class FilteredVrrpTest {
         awaitCopies(lb2);
       }
     }
+    // The copies wait in the socket of a frozen backup, and count when it resumes.
+    lb2.process().signal("STOP");
+    long enough = counter(lb1, "send_failed") + 6;
+    lab.await("six advert intervals", () -> counter(lb1, "send_failed") >= enough);
+    lb2.process().signal("CONT");
+    awaitCopies(lb2);
     awaitPair();
     assertThat(counter(lb2, "became_master")).isZero();
     assertOnlyNotices(lb1);

@@ -78,7 +78,7 @@ final class VrrpReports {
     String unavailable =
         switch (copies.obstacle()) {
           case null -> null;
-          case NO_KEY -> "the cluster's key file has not been read";
+          case NO_KEY -> "the sync key cannot be read";
           case NO_SOCKET -> "the instance cannot send adverts";
           case VIRTUAL_DEVICE ->
               "with use_vmac or use_ipvlan, copies could hide a fault of that device";
