@@ -1,6 +1,5 @@
 package dev.sluice.daemon;
 
-import dev.sluice.daemon.sync.AdvertKeyReader;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.token.Tokens;
@@ -36,6 +35,7 @@ import dev.sluice.daemon.process.HeapReclaimer;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.LossWatch;
 import dev.sluice.daemon.reload.ReloadFiles;
+import dev.sluice.daemon.sync.AdvertKeyReader;
 import dev.sluice.daemon.sync.SyncService;
 import dev.sluice.daemon.vrrp.VrrpService;
 import dev.sluice.diagnose.splitbrain.RivalWatch;

@@ -115,7 +115,8 @@ public record VrrpSnapshot(
    * An instance's adverts.
    *
    * @param unicast sent to listed peers, else to the multicast group
-   * @param refused why the kernel refused a copy of the last one sent, an errno; 0: it took all
+   * @param refused why the kernel refused the last one for some destination, an errno; 0: it took
+   *     all
    * @param heard how many reached the instance, the dropped ones included
    */
   public record Adverts(boolean unicast, int refused, long heard, Copies copies) {

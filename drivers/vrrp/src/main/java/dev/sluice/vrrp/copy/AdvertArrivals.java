@@ -9,10 +9,11 @@ import java.util.Map;
 /**
  * Passes each advert of one instance on once, although it may arrive both directly and as a copy
  * (V-94), and notices when only copies arrive. Direct adverts have no sequence number, so arrivals
- * within half an advert interval count as the same advert. Used by one thread.
+ * with the same priority within half an advert interval count as the same advert. Used by one
+ * thread.
  */
 public final class AdvertArrivals {
-  /** Anybody on the link can send adverts from any number of addresses. */
+  /** Without authentication, anybody on the link can send adverts from many addresses. */
   private static final int MAX_SENDERS = 16;
 
   private static final int MAX_UNMATCHED = 8;
@@ -24,10 +25,10 @@ public final class AdvertArrivals {
 
   private final LinkedHashMap<InetAddress, Sender> senders = new LinkedHashMap<>();
 
-  private record PassedCopy(int priority, long atNanos) {}
+  private record Arrival(boolean direct, int priority, long atNanos) {}
 
   private static final class Sender {
-    /** When the last direct advert that was passed on arrived. */
+    /** When the last valid direct advert arrived. */
     long directAt = NEVER;
 
     /** The first and the last of the copies since any direct advert arrived. */
@@ -36,8 +37,30 @@ public final class AdvertArrivals {
     long lastCopyAt = NEVER;
     long intervalNanos;
 
-    /** Copies that were passed on, and whose direct advert may still arrive. */
-    final ArrayDeque<PassedCopy> unmatched = new ArrayDeque<>();
+    /** Adverts that were passed on, all from one path, and may still arrive on the other path. */
+    final ArrayDeque<Arrival> unmatched = new ArrayDeque<>();
+
+    void add(Arrival arrival) {
+      // After an advert from the other path, a repetition of an earlier one is news again.
+      unmatched.removeIf(earlier -> earlier.direct != arrival.direct);
+      if (unmatched.size() == MAX_UNMATCHED) {
+        unmatched.removeFirst();
+      }
+      unmatched.add(arrival);
+    }
+
+    /** Removes the same advert from the other path; false: there is none. */
+    boolean match(Arrival arrival) {
+      unmatched.removeIf(earlier -> arrival.atNanos - earlier.atNanos > intervalNanos / 2);
+      for (var all = unmatched.iterator(); all.hasNext(); ) {
+        Arrival earlier = all.next();
+        if (earlier.direct != arrival.direct && earlier.priority == arrival.priority) {
+          all.remove();
+          return true;
+        }
+      }
+      return false;
+    }
 
     boolean hasRecentCopy(long nowNanos) {
       return nowNanos - lastCopyAt <= INTERVALS * intervalNanos;
@@ -47,28 +70,38 @@ public final class AdvertArrivals {
   /** Creates the record of an instance that has heard nobody yet. */
   public AdvertArrivals() {}
 
-  /** Records a direct advert; false: its copy was faster, and has been passed on. */
-  public boolean onDirect(InetAddress source, int priority, long arrivedNanos) {
-    Sender sender = sender(source);
-    sender.lastCopyAt = NEVER;
-    sender.unmatched.removeIf(copy -> arrivedNanos - copy.atNanos > sender.intervalNanos / 2);
-    for (var copies = sender.unmatched.iterator(); copies.hasNext(); ) {
-      if (copies.next().priority == priority) {
-        copies.remove();
-        return false;
-      }
+  /** Whether the copy of a direct advert was faster. Ask once, and drop the advert if so. */
+  public boolean matchDirect(InetAddress source, int priority, long arrivedNanos) {
+    Sender sender = senders.get(source);
+    if (sender == null || !sender.match(new Arrival(true, priority, arrivedNanos))) {
+      return false;
     }
-    sender.directAt = arrivedNanos;
+    sender.lastCopyAt = NEVER;
     return true;
   }
 
-  /** Whether the advert of a copy, or a later advert, has arrived directly. */
-  public boolean isDuplicate(InetAddress source, long dueNanos, long intervalNanos) {
-    Sender sender = senders.get(source);
-    return sender != null && sender.directAt > dueNanos - intervalNanos / 2;
+  /** Records that a direct advert was valid, and was passed on. */
+  public void onDirect(InetAddress source, int priority, long arrivedNanos, long intervalNanos) {
+    Sender sender = sender(source);
+    sender.lastCopyAt = NEVER;
+    sender.directAt = arrivedNanos;
+    sender.intervalNanos = intervalNanos;
+    sender.add(new Arrival(true, priority, arrivedNanos));
   }
 
-  /** Records that a copy is passed on. */
+  /** Whether the advert of a copy, or a later one, has arrived directly. Drop the copy if so. */
+  public boolean matchCopy(InetAddress source, int priority, long dueNanos) {
+    Sender sender = senders.get(source);
+    return sender != null
+        && (sender.match(new Arrival(false, priority, dueNanos)) || sender.directAt > dueNanos);
+  }
+
+  /** Whether no valid advert has arrived yet. */
+  public boolean isEmpty() {
+    return senders.isEmpty();
+  }
+
+  /** Records that the advert in a copy was valid, and was passed on. */
   public void onCopy(InetAddress source, int priority, long dueNanos, long intervalNanos) {
     Sender sender = sender(source);
     if (!sender.hasRecentCopy(dueNanos)) {
@@ -76,10 +109,7 @@ public final class AdvertArrivals {
     }
     sender.lastCopyAt = dueNanos;
     sender.intervalNanos = intervalNanos;
-    if (sender.unmatched.size() == MAX_UNMATCHED) {
-      sender.unmatched.removeFirst();
-    }
-    sender.unmatched.add(new PassedCopy(priority, dueNanos));
+    sender.add(new Arrival(false, priority, dueNanos));
   }
 
   /** The routers whose adverts have been arriving only as copies, and still do. */

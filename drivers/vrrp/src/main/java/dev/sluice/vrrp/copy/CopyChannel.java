@@ -23,6 +23,9 @@ public final class CopyChannel {
   /** Drift between two replies can make a punctual copy seem this late. */
   private static final long DRIFT_NANOS = 1_000_000L;
 
+  /** While chrony corrects a clock, that runs up to a twelfth faster or slower. */
+  private static final int MAX_DRIFT_DIVISOR = 12;
+
   private final CopySession own;
   private long requestedAt;
   private long nextRequestAt;
@@ -43,11 +46,15 @@ public final class CopyChannel {
 
   private long reportedSession;
 
+  /** When we last replied to a session that the peer has not proved. */
+  private long unprovenRepliedAt;
+
   /** Creates a channel whose first request is due at once. */
   public CopyChannel(CopySession own, long nowNanos) {
     this.own = own;
     answeredClock = own.nextClock(nowNanos);
     requestedAt = nowNanos - MIN_REQUEST_GAP_NANOS;
+    unprovenRepliedAt = requestedAt;
     nextRequestAt = nowNanos;
   }
 
@@ -70,10 +77,19 @@ public final class CopyChannel {
     nextRequestAt = Math.min(nextRequestAt, requestedAt + MIN_REQUEST_GAP_NANOS);
   }
 
-  /** Returns the reply to send. It is harmless to answer a replayed request. */
-  public Reply onRequest(Request request, long nowNanos) {
-    if (request.session() != peerSession) {
+  /** Returns the reply to send; null: the request is a replay, or one of too many that may be. */
+  public @Nullable Reply onRequest(Request request, long nowNanos) {
+    if (request.session() == peerSession) {
+      if (request.clock() <= peerClock) {
+        return null;
+      }
+      peerClock = request.clock();
+    } else {
       requestSoon();
+      if (nowNanos - unprovenRepliedAt < MIN_REQUEST_GAP_NANOS / 2) {
+        return null;
+      }
+      unprovenRepliedAt = nowNanos;
     }
     repliedSession = request.session();
     return new Reply(own.id(), own.nextClock(nowNanos), request.session(), request.clock());
@@ -86,10 +102,20 @@ public final class CopyChannel {
         || arrivedNanos - reply.requestClock() > REPLY_TIMEOUT_NANOS) {
       return;
     }
+    // The reply was sent between our request and its arrival. A queue may have delayed it, so
+    // within these bounds the offset rises no faster than clocks can drift.
+    long earliest = reply.requestClock() - reply.clock();
+    long latest = arrivedNanos - reply.clock();
+    if (reply.session() == peerSession) {
+      long drift = (reply.requestClock() - answeredClock) / MAX_DRIFT_DIVISOR;
+      offset = Math.min(latest, Math.max(earliest, offset + drift));
+      peerClock = Math.max(peerClock, reply.clock());
+    } else {
+      offset = latest;
+      peerClock = reply.clock();
+      peerSession = reply.session();
+    }
     answeredClock = reply.requestClock();
-    peerClock = reply.session() == peerSession ? Math.max(peerClock, reply.clock()) : reply.clock();
-    peerSession = reply.session();
-    offset = arrivedNanos - reply.clock();
   }
 
   /**

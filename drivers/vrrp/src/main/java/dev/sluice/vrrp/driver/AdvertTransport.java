@@ -308,24 +308,26 @@ final class AdvertTransport {
       unknown(socket);
       return;
     }
-    if (engine.copies.onDirect(instance, decoder, in.receivedNanos())) {
-      check(instance, decoder, in.receivedNanos(), in.dropped());
+    long receivedNanos = in.receivedNanos();
+    if (!engine.copies.isDuplicate(instance, decoder, receivedNanos)
+        && check(instance, decoder, receivedNanos, in.dropped())) {
+      engine.copies.onDirect(instance, decoder, receivedNanos);
     }
   }
 
-  /** Treats the advert in a copy like one that has arrived directly at that time. */
-  void onCopy(RunningInstance instance, AdvertDecoder advert, long receivedNanos) {
-    if (instance.socket != null) {
-      check(instance, advert, receivedNanos, instance.socket.socket.dropped());
-    }
+  /** Treats the advert in a copy like one that arrived directly at that time; false: it is bad. */
+  boolean onCopy(RunningInstance instance, AdvertDecoder advert, long receivedNanos) {
+    return instance.socket != null
+        && check(instance, advert, receivedNanos, instance.socket.socket.dropped());
   }
 
   /**
    * Checks an advert, and passes it on if it is valid.
    *
    * @param dropped what the instance's socket had dropped before it
+   * @return false: it was rejected for a fault
    */
-  private void check(
+  private boolean check(
       RunningInstance instance, AdvertDecoder packet, long receivedNanos, int dropped) {
     instance.arrived++;
     InstanceState state = engine.router.state(instance.name());
@@ -333,7 +335,7 @@ final class AdvertTransport {
     boolean deaf = !engine.lifecycle.listens(instance);
     if (expected == null || (deaf && !engine.keeper.adopted(instance.name()))) {
       instance.count(VrrpCounter.NOT_LISTENING);
-      return;
+      return true;
     }
     InetAddress sender = packet.source();
     boolean compare =
@@ -364,6 +366,7 @@ final class AdvertTransport {
         instance.waitsFrom(dropped);
       }
     }
+    return fault == null;
   }
 
   /** Unicast instances that share a virtual router id are distinguished by the sender. */

@@ -81,6 +81,9 @@ final class CopyTransport {
 
     @Nullable CopyChannel channel;
 
+    /** The turn in which its socket was last read for a timer; its instances share that. */
+    long drainedAt;
+
     Peer(CopySocket.Path path) {
       this.path = path;
     }
@@ -247,7 +250,12 @@ final class CopyTransport {
 
   /** Reads all copies that are waiting for an instance, before silence is judged. */
   void drain(RunningInstance instance) {
-    instance.copies.peers.forEach(peer -> drain(peer, DATAGRAMS_BEFORE_TIMER));
+    for (Peer peer : instance.copies.peers) {
+      if (peer.drainedAt != engine.loop.nowNanos()) {
+        peer.drainedAt = engine.loop.nowNanos();
+        drain(peer, DATAGRAMS_BEFORE_TIMER);
+      }
+    }
   }
 
   private void drain(Peer peer, int max) {
@@ -259,8 +267,12 @@ final class CopyTransport {
     for (int i = 0; i < max && socket.receive(in); i++) {
       switch (socket.decode(in)) {
         case null -> {}
-        case CopyMessage.Request request ->
-            socket.send(channel.onRequest(request, System.nanoTime()), out);
+        case CopyMessage.Request request -> {
+          CopyMessage reply = channel.onRequest(request, System.nanoTime());
+          if (reply != null) {
+            socket.send(reply, out);
+          }
+        }
         case CopyMessage.Reply reply -> channel.onReply(reply, in.receivedNanos());
         case CopyMessage.Copy copy -> onCopy(peer, channel, copy);
       }
@@ -280,24 +292,29 @@ final class CopyTransport {
     if (!decoder.load(copy.packet())) {
       return;
     }
-    long interval = Math.max(1, decoder.intervalCentis()) * VrrpTimers.CENTISECOND;
-    OptionalLong due = channel.onCopy(copy, in.receivedNanos(), interval);
+    OptionalLong due = channel.onCopy(copy, in.receivedNanos(), intervalNanos(decoder));
     RunningInstance instance = due.isEmpty() ? null : addressee(peer);
     if (instance == null) {
       return;
     }
     InstanceCopies copies = instance.copies;
     InetAddress source = decoder.source();
-    if (!copies.arrivals.isDuplicate(source, due.getAsLong(), interval)) {
-      engine.port.readWaiting(instance); // The direct advert may have arrived, but not been read.
+    long dueAt = due.getAsLong();
+    if (copies.arrivals.matchCopy(source, decoder.priority(), dueAt)) {
+      return;
     }
-    if (!copies.arrivals.isDuplicate(source, due.getAsLong(), interval)) {
-      copies.arrivals.onCopy(source, decoder.priority(), due.getAsLong(), interval);
+    engine.port.readWaiting(instance); // The direct advert may have arrived, but not been read.
+    if (!copies.arrivals.matchCopy(source, decoder.priority(), dueAt)
+        && engine.port.onCopy(instance, decoder, dueAt)) {
+      copies.arrivals.onCopy(source, decoder.priority(), dueAt, intervalNanos(decoder));
       copies.lastFrom = peer;
       copies.droppedBefore = in.dropped();
       instance.count(VrrpCounter.COPY_USED);
-      engine.port.onCopy(instance, decoder, due.getAsLong());
     }
+  }
+
+  private static long intervalNanos(AdvertDecoder advert) {
+    return Math.max(1, advert.intervalCentis()) * VrrpTimers.CENTISECOND;
   }
 
   /** The instance whose socket would have received the decoded advert; null: there is none. */
@@ -315,12 +332,20 @@ final class CopyTransport {
     return null;
   }
 
-  /** Records a direct advert; false: its copy has been passed on already. */
-  boolean onDirect(RunningInstance instance, AdvertDecoder advert, long arrivedNanos) {
+  /** Whether the copy of a direct advert has been passed on already. */
+  boolean isDuplicate(RunningInstance instance, AdvertDecoder advert, long arrivedNanos) {
+    return !instance.copies.peers.isEmpty()
+        && instance.copies.arrivals.matchDirect(advert.source(), advert.priority(), arrivedNanos);
+  }
+
+  /** Records a valid direct advert, so that its copy is dropped. */
+  void onDirect(RunningInstance instance, AdvertDecoder advert, long arrivedNanos) {
     InstanceCopies copies = instance.copies;
     copies.lastFrom = null;
-    return copies.peers.isEmpty()
-        || copies.arrivals.onDirect(advert.source(), advert.priority(), arrivedNanos);
+    if (!copies.peers.isEmpty()) {
+      copies.arrivals.onDirect(
+          advert.source(), advert.priority(), arrivedNanos, intervalNanos(advert));
+    }
   }
 
   /** Whether an instance that depends on copies may have lost some to a full socket. */
@@ -335,7 +360,7 @@ final class CopyTransport {
   boolean awaitsKey(RunningInstance instance, long nowNanos) {
     return !instance.copies.peers.isEmpty()
         && nowNanos < awaitsKeyUntil + instance.config().timing().advertInterval().toNanos()
-        && !instance.heard();
+        && instance.copies.arrivals.isEmpty();
   }
 
   // --- reports ----------------------------------------------------------------------------------

@@ -58,7 +58,7 @@ final class RunningInstance extends ManagedInstance {
   /** The instance's place in {@link LastAdverts}; -1: none. */
   int place = -1;
 
-  /** Why the kernel refused a copy of the last advert, an errno; 0: it took all. */
+  /** Why the kernel refused the last advert for some destination, an errno; 0: it took all. */
   int refused;
 
   /** Adverts of its id that reached its socket. */

@@ -26,10 +26,11 @@ class AdvertArrivalsTest {
       int priority = Integer.parseInt(parts[1]);
       long at = Long.parseLong(parts[2]);
       if (parts[0].equals("direct")) {
-        if (arrivals.onDirect(MASTER, priority, at)) {
+        if (!arrivals.matchDirect(MASTER, priority, at)) {
+          arrivals.onDirect(MASTER, priority, at, INTERVAL);
           passed.add(parts[1]);
         }
-      } else if (!arrivals.isDuplicate(MASTER, at, INTERVAL)) {
+      } else if (!arrivals.matchCopy(MASTER, priority, at)) {
         arrivals.onCopy(MASTER, priority, at, INTERVAL);
         passed.add(parts[1]);
       }
@@ -47,6 +48,10 @@ class AdvertArrivalsTest {
     "copy:150:0 copy:150:1 copy:0:2, 150 150 0",
     "copy:150:0 direct:0:10 copy:0:11, 150 0",
     "copy:150:0 direct:150:30 copy:150:31, 150 150",
+    "copy:0:1 direct:150:2 direct:0:3, 0 150 0",
+    "direct:0:1 copy:150:2 copy:0:3, 0 150 0",
+    "direct:150:0 copy:0:40, 150 0",
+    "direct:150:0 copy:150:1 copy:150:40, 150 150",
     "direct:0:500 copy:150:100, 0"
   })
   void eachAdvertIsPassedOnOnceAndInOrder(String sequence, String passed) {
@@ -55,7 +60,7 @@ class AdvertArrivalsTest {
 
   @Test
   void anotherRoutersAdvertHidesNoCopy() {
-    assertThat(arrivals.onDirect(InetAddress.ofLiteral("192.0.2.2"), 100, 0)).isTrue();
+    arrivals.onDirect(InetAddress.ofLiteral("192.0.2.2"), 150, 0, INTERVAL);
     assertThat(play("copy:150:1")).isEqualTo("150");
   }
 

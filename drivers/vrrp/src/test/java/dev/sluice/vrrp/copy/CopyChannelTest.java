@@ -46,7 +46,8 @@ class CopyChannelTest {
     Reply ask(Daemon peer) {
       now += Math.max(MILLI, channel.deadlineNanos() - clock());
       Reply reply =
-          peer.channel.onRequest(requireNonNull(channel.pollRequest(clock())), peer.clock());
+          requireNonNull(
+              peer.channel.onRequest(requireNonNull(channel.pollRequest(clock())), peer.clock()));
       channel.onReply(reply, clock());
       now += MILLI;
       return reply;
@@ -89,7 +90,7 @@ class CopyChannelTest {
     Reply reply = backup.ask(master);
     Copy copy = master.copy();
     backup = new Daemon(22, backup.ahead - 5 * MILLI); // Even its clock may repeat.
-    now += 4 * MILLI;
+    now += 20 * MILLI;
     backup.channel.onReply(reply, backup.clock());
     assertThat(backup.receive(copy)).isEmpty();
     backup.ask(master);
@@ -123,12 +124,39 @@ class CopyChannelTest {
   void aReplyThatWasHeldBackProvesNothing() {
     now += MILLI;
     var request = requireNonNull(backup.channel.pollRequest(backup.clock()));
-    Reply reply = master.channel.onRequest(request, master.clock());
+    Reply reply = requireNonNull(master.channel.onRequest(request, master.clock()));
     Copy copy = master.copy();
     now += 2_000 * MILLI;
     backup.channel.onReply(reply, backup.clock());
     assertThat(backup.receive(copy)).isEmpty();
     assertThat(backup.channel.isAnswering(backup.clock())).isFalse();
+  }
+
+  @Test
+  void aQueueThatDelaysTheReplyTooDoesNotMakeCopiesPunctual() {
+    backup.ask(master);
+    now += 1_000 * MILLI;
+    var request = requireNonNull(backup.channel.pollRequest(backup.clock()));
+    Reply reply = requireNonNull(master.channel.onRequest(request, master.clock()));
+    Copy copy = master.copy();
+    now += 900 * MILLI;
+    backup.channel.onReply(reply, backup.clock());
+    assertThat(backup.receive(copy)).isEmpty();
+  }
+
+  @Test
+  void replayedRequestsGetFewRepliesAndHideNoNewOne() {
+    master.ask(backup);
+    var recorded = requireNonNull(backup.channel.pollRequest(backup.clock()));
+    var ofEarlierProcess = new CopyMessage.Request(99, 0);
+    int replies = 0;
+    for (long end = now + 100 * MILLI; now < end; now += MILLI / 10) {
+      replies += master.channel.onRequest(recorded, master.clock()) == null ? 0 : 1;
+      replies += master.channel.onRequest(ofEarlierProcess, master.clock()) == null ? 0 : 1;
+    }
+    assertThat(replies).isEqualTo(1 + 10);
+    backup.ask(master);
+    assertThat(backup.receive(master.copy())).isPresent();
   }
 
   @Test

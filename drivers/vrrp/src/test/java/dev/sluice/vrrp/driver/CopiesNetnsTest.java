@@ -17,6 +17,8 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CopiesNetnsTest {
   private static final String FAST = "version 3;advert_int 0.2";
   private static final String VIP = "10.77.0.100";
+  private static final InetAddress MASTER = InetAddress.ofLiteral("10.77.0.1");
   private static final InetAddress BACKUP = InetAddress.ofLiteral("10.77.0.2");
 
   private static void dropVrrp(TestRouter router) {
@@ -184,6 +187,7 @@ class CopiesNetnsTest {
           master,
           "add chain inet f out { type filter hook output priority 0; };"
               + " add rule inet f out ip dscp cs6 drop"); // The driver's packets, not the replays.
+      Instant cut = Instant.now();
       long used = backup.counter(VrrpCounter.COPY_USED);
       TestNet.await(
           "the backup to take over during the flood",
@@ -195,6 +199,54 @@ class CopiesNetnsTest {
           },
           backup::instance);
       assertThat(backup.counter(VrrpCounter.COPY_USED)).isLessThanOrEqualTo(used + 1);
+      // 0.72 s as ever, and one more interval and skew if the flood has overflowed the socket.
+      assertThat(Duration.between(cut, backup.instance().since()))
+          .isLessThan(Duration.ofMillis(1_500));
+    }
+  }
+
+  @Test
+  void aFloodOfReplayedDatagramsDelaysNoAdvertOfTheMaster() {
+    try (TestNet net = new TestNet();
+        TestRouter master = new TestRouter(net.host(1));
+        TestRouter backup = new TestRouter(net.host(2));
+        RawIpSocket recorder = udp(master);
+        RawIpSocket replayer = udp(backup)) {
+      recorder.accept(CopyCodec.datagramsTo(8849));
+      startFiltered(master, backup, "10.77.0.", VIP, FAST);
+      List<MemorySegment> recorded = recorded(recorder);
+      assertThat(recorded).isNotEmpty();
+      long enough = master.counter(VrrpCounter.ADVERT_SENT) + 10;
+      while (master.counter(VrrpCounter.ADVERT_SENT) < enough) {
+        for (int i = 0; i < 1_000; i++) {
+          recorded.forEach(one -> replayer.send(one, (int) one.byteSize(), MASTER));
+        }
+      }
+      long worst = master.driver.snapshot().lateness().worstNanos();
+      System.out.printf("the latest advert was %d microseconds late%n", worst / 1_000);
+      assertThat(Duration.ofNanos(worst)).isLessThan(Duration.ofMillis(200));
+      assertThat(backup.counter(VrrpCounter.BECAME_MASTER)).isZero();
+    }
+  }
+
+  @Test
+  void invalidAdvertsWithTheMastersAddressHideNoCopy() {
+    try (TestNet net = new TestNet();
+        TestRouter master = new TestRouter(net.host(1));
+        TestRouter backup = new TestRouter(net.host(2));
+        RawIpSocket forger = TestNet.in(master.namespace, () -> RawIpSocket.open(112))) {
+      startFiltered(master, backup, "10.77.0.", VIP, FAST + ";unicast_peer {;PEER;}");
+      nft(backup, "flush chain inet f in; add rule inet f in meta l4proto 112 ip dscp cs6 drop");
+      MemorySegment junk = Arena.ofAuto().allocate(12);
+      junk.asByteBuffer().put(new byte[] {0x31, 51, (byte) 150, 1, 0, 20}); // without a checksum
+      long enough = backup.counter(VrrpCounter.COPY_USED) + 8;
+      TestNet.await(
+          "copies between the invalid adverts",
+          () ->
+              forger.send(junk, 12, BACKUP) > 0 && backup.counter(VrrpCounter.COPY_USED) >= enough,
+          backup::instance);
+      assertThat(backup.counter(VrrpCounter.CHECKSUM)).isGreaterThan(8);
+      assertThat(backup.counter(VrrpCounter.BECAME_MASTER)).isZero();
     }
   }
 
