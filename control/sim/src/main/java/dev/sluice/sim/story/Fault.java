@@ -210,6 +210,11 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
     return kind == Kind.SERVER_DIES && subject.equals(PROGRAM);
   }
 
+  /** Whether the cluster has to behave as without it, so that it is hidden from the judge. */
+  public boolean mustNotMatter() {
+    return kind == Kind.PROTOCOL_FILTERED;
+  }
+
   public boolean isUpgrade() {
     return kind == Kind.KILL && detail == UPGRADE;
   }

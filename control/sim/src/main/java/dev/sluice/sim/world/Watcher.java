@@ -12,6 +12,9 @@ public interface Watcher extends Observer {
   /** A fault begins or ends. */
   default void fault(Fault fault, boolean begins) {}
 
+  /** The same for a fault that {@linkplain Fault#mustNotMatter must not matter}. */
+  default void harmlessFault(Fault fault, boolean begins) {}
+
   /** An operator gives an order; {@code number} counts them. */
   default void ordered(Machine machine, int number, Order order) {}
 

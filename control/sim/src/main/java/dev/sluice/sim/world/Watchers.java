@@ -124,7 +124,11 @@ final class Watchers implements Watcher {
   @Override
   public void fault(Fault fault, boolean begins) {
     for (Watcher watcher : all) {
-      watcher.fault(fault, begins);
+      if (fault.mustNotMatter()) {
+        watcher.harmlessFault(fault, begins);
+      } else {
+        watcher.fault(fault, begins);
+      }
     }
   }
 

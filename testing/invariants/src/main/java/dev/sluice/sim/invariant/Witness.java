@@ -15,7 +15,8 @@ abstract class Witness {
 
   Witness(World world) {
     this.world = world;
-    this.story = world.story();
+    Story whole = world.story();
+    this.story = whole.with(whole.faults().stream().filter(f -> !f.mustNotMatter()).toList());
     this.layout = world.layout();
     this.windows = new Windows(world);
     this.contact = new Contact(story);

@@ -97,6 +97,11 @@ final class Narrator implements Watcher {
   }
 
   @Override
+  public void harmlessFault(Fault fault, boolean begins) {
+    fault(fault, begins);
+  }
+
+  @Override
   public void changed(Machine machine, ServiceChange change, boolean local) {
     say("  " + machine + " accepts: " + change.operation().word() + " " + change.real());
   }
