@@ -9,6 +9,8 @@ import java.util.List;
  * would look newer than the later copy of its connection's end.
  *
  * <p>The two clocks have nothing in common, so the fastest reading so far counts as not delayed.
+ * The first reading may have waited for a daemon that has just started, and a whole table queues
+ * behind it. Until the second request, the time of the first request therefore limits the estimate.
  */
 final class SenderClock {
   /** Clocks are assumed to drift by at most one part in so many, which is the limit of NTP. */
@@ -16,7 +18,13 @@ final class SenderClock {
 
   private static final long HUNDREDTH = 10_000_000;
 
+  /** How long the sender is assumed to take at most for its first reading. */
+  private static final long MAX_FIRST_ANSWER_NANOS = 200_000_000;
+
   private boolean known;
+
+  /** The highest offset that the first round assumes; no limit in later rounds. */
+  private long firstRoundLimit = Long.MAX_VALUE;
 
   /** Our clock minus the sender's. */
   private long offset;
@@ -28,6 +36,7 @@ final class SenderClock {
   /** We ask the sender for its next round. */
   void onRequest(long nowNanos) {
     requestNanos = nowNanos;
+    firstRoundLimit = Long.MAX_VALUE;
   }
 
   /** A reading of the sender's clock arrives. */
@@ -36,6 +45,9 @@ final class SenderClock {
     offset = known ? Math.min(observed, offset + (nowNanos - receivedNanos) / DRIFT) : observed;
     // No reading is older than our request. The clock of a paused virtual machine may stand still.
     offset = Math.max(offset, requestNanos - reading);
+    if (!known) {
+      firstRoundLimit = requestNanos - reading + MAX_FIRST_ANSWER_NANOS;
+    }
     known = true;
     senderNanos = reading;
     receivedNanos = nowNanos;
@@ -49,7 +61,7 @@ final class SenderClock {
     if (!known) {
       return connections.stream().map(SharedConnection::asUndated).toList();
     }
-    int delay = (int) ((nowNanos - offset - senderNanos + HUNDREDTH / 2) / HUNDREDTH);
+    int delay = (int) ((nowNanos - Math.min(offset, firstRoundLimit) - senderNanos + HUNDREDTH / 2) / HUNDREDTH);
     return delay <= 0 ? connections : connections.stream().map(c -> c.older(delay)).toList();
   }
 }

@@ -1,0 +1,37 @@
+package dev.sluice.sync.machine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.lvs.connection.ConnectionState;
+import dev.sluice.lvs.connection.SharedConnection;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The delay that a receiver adds to the idle times of copies. */
+class SenderClockTest {
+  private static final long MILLISECOND = 1_000_000;
+  private static final long SENDER_AHEAD = 77_000 * MILLISECOND;
+
+  private final SenderClock clock = new SenderClock();
+
+  @Test
+  void aFirstPageThatHasWaitedForASlowReceiverDoesNotLookNew() {
+    clock.onRequest(0);
+    assertThat(delayMillis(50, 2000)).isBetween(1750, 1950);
+  }
+
+  @Test
+  void laterRoundsCountTheFastestReadingAsNotDelayed() {
+    clock.onRequest(0);
+    assertThat(delayMillis(900, 900)).as("a slow sender makes copies look older").isEqualTo(700);
+    clock.onRequest(1000 * MILLISECOND);
+    assertThat(delayMillis(1100, 1100)).isZero();
+    assertThat(delayMillis(1200, 1500)).isEqualTo(300);
+  }
+
+  private int delayMillis(int sentMillis, int receivedMillis) {
+    clock.onClock(SENDER_AHEAD + sentMillis * MILLISECOND, receivedMillis * MILLISECOND);
+    var copy = new SharedConnection(SERVER, 0, 1, 4000, ConnectionState.ESTABLISHED, 0, null);
+    return 10 * clock.aged(List.of(copy), receivedMillis * MILLISECOND).getFirst().idle();
+  }
+}
