@@ -155,6 +155,9 @@ static __always_inline int follow_request(struct opening *o, enum table table, s
 	o->side = client_side(real);
 	if ((table == EMBRYONIC && is_stale_handshake(o, c, meta)) || is_stale_end(o, c, meta))
 		return 0;
+	/* A repeated SYN is to get the same cookie again, and would go to the server from CLOSE. */
+	if (o->event == EV_RST && state_of(meta) == ST_TIME_WAIT && sends_cookies(real->service))
+		return 1;
 	o->ripe = table == EMBRYONIC && is_young(next_state_of(c, o->side, state_of(meta), o->event));
 	if (!o->ripe)
 		follow(c, meta, o->event, o->flow.now, has_states(o->protocol), o->side);

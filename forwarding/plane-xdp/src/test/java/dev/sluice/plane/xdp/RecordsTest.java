@@ -862,6 +862,8 @@ class RecordsTest {
       long next = Segment.of(r.forward(r.master, again)).sequence() + 1;
       var _ = r.master.plane.connectionStore().enter(older(echo, 30));
 
+      var _ = r.send(r.master, r.request(1, Frame.RST, 0)); // the answer to a late segment
+
       assertThat(states(r.master)).containsExactly("TIME_WAIT");
       assertThat(Segment.of(r.forward(r.master, again.next(70_001, next, ACK))).flags())
           .isEqualTo(SYN);
