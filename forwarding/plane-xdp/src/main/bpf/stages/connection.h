@@ -125,6 +125,16 @@ __noinline int without_server(struct opening *o)
 }
 
 /*
+ * May a SYN on an established entry be a second connection from the same client port, to another port of the service?
+ * It then follows the first one to a drained server, because another server would reset the first.
+ */
+static __always_inline int shares_entry(struct opening *o, struct real *real, __u32 meta)
+{
+	return o->event == EV_SYN && is_established(state_of(meta)) && is_drained(real) &&
+	       has_many_ports(AT(services, o->flow.service));
+}
+
+/*
  * With NAT the server's SYN-ACK may have gone to the director whose connections are awaited. The client has then
  * repeated its SYN there, and got another server. A handshake that is only slow goes on after the next SYN-ACK.
  */
@@ -233,7 +243,7 @@ __noinline int find_flow(struct opening *o)
 			return -VERDICT_PROXIED;
 		number = meta & REAL_MASK;
 		real = AT(reals, number);
-		if (!real || real->flags & REAL_REMOVED || (is_leaving(o, real) && !is_spared(o)))
+		if (!real || real->flags & REAL_REMOVED || (is_leaving(o, real) && !is_spared(o) && !shares_entry(o, real, meta)))
 			return FLOW_WITHOUT_SERVER;
 		return follow_request(o, table, c, meta, real) ? number : -VERDICT_CONTENDED;
 	}

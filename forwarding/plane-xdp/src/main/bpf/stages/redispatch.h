@@ -145,9 +145,11 @@ __noinline int classify_reuse(struct opening *o, struct conn *c)
 	return doubtful ? SYN_DOUBTFUL : SYN_BEGINS;
 }
 
+/* Does a server that is running get no new connections? A drained one that may be off is also paused. */
 static __always_inline int is_drained(const struct real *real)
 {
-	return (real->flags & (REAL_REMOVED | REAL_LOST | REAL_DRAINED | REAL_ENDED)) == (REAL_LOST | REAL_DRAINED);
+	return (real->flags & (REAL_REMOVED | REAL_LOST | REAL_DRAINED | REAL_ENDED)) == (REAL_LOST | REAL_DRAINED) &&
+	       !real->paused;
 }
 
 /* An enum syn_meaning. Sets o->meta to the entry's, and o->from to the server that a handshake leaves. */

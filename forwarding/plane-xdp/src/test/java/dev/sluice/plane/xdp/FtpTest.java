@@ -169,6 +169,22 @@ class FtpTest {
   }
 
   @Test
+  void aSecondConnectionFromOnePortDoesNotTakeTheFirstOffADrainedServer() {
+    with(
+        List.of(DR),
+        r -> {
+          r.serve(1);
+          connect(r, 1, 1000, 21);
+          connect(r, 1, 1001, 30_000);
+          r.serve(2);
+          r.lose(1, Lost.DRAINED);
+          r.rig.plane.maps().map("loads").mmap().fill((byte) 0); // as in a service without sessions
+          r.serverOf(syn(1, 1001, 30_001));
+          assertThat(r.serverOf(syn(1, 1001, 30_000).next(FIRST + 1, 1, Frame.ACK))).isEqualTo(1);
+        });
+  }
+
+  @Test
   void aDrainedServerThatMayBeOffKeepsOnlyItsConnections() {
     with(
         List.of(DR),
