@@ -16,6 +16,7 @@ import java.util.stream.Stream;
  */
 enum KnownCase {
   CONNECTION_OF_A_DEAD_SERVER,
+  REFUSAL_ON_A_REUSED_PORT,
   CLIENT_LEAVES_A_DEAD_SERVER,
   CLIENT_LEAVES_A_DRAINED_SERVER,
   DATAGRAM_IN_PACKET_LOSS,
@@ -46,11 +47,16 @@ enum KnownCase {
     if (service.isUdp()) {
       return ofLostDatagram(service, failure.sinceNanos(), timeline);
     }
+    if (failure.outcome() == Outcome.REFUSED) {
+      boolean dead =
+          outages(service, failure.openedNanos(), failure.failedNanos(), timeline).findAny().isPresent();
+      return when(dead && failure.connection().origin() == Origin.REUSED_PORT, REFUSAL_ON_A_REUSED_PORT);
+    }
     boolean died =
         outages(service, failure.openedNanos() - TRANSIT_NANOS, failure.failedNanos(), timeline)
             .filter(outage -> failure.server() == 0 || failure.server() == outage.server)
             .anyMatch(outage -> failure.openedNanos() < outage.fromNanos + TRANSIT_NANOS);
-    return when(died && failure.outcome() != Outcome.REFUSED, CONNECTION_OF_A_DEAD_SERVER);
+    return when(died, CONNECTION_OF_A_DEAD_SERVER);
   }
 
   private static Optional<KnownCase> ofChangedServer(
