@@ -235,10 +235,16 @@ static __always_inline int claim_migrated(struct flow *f, const struct migrated_
  */
 __noinline int delete_earlier_connection(struct flow *f, __u32 real, __u32 other_port)
 {
+	struct holder h = {};
+	struct conn *c;
 	__u32 meta, began;
-	struct conn *c = f ? find_conn(MAIN, f, &meta) : 0;
 
-	if (!f || !c || (!other_port && (meta & REAL_MASK) == real))
+	if (!f || !find_holder(f, &h) || h.table != MAIN)
+		return 0;
+	c = h.conn;
+	meta = READ(c->meta);
+	/* An ended entry may have lost its port to another client, and still be the handshake's own. */
+	if ((meta & REAL_MASK) == real && !(other_port && read_given(h.given).owner == h.owner))
 		return 0;
 	began = READ(c->seen) - (state_of(meta) == ST_ESTABLISHED || is_over(state_of(meta)) ? config.settle : 0);
 	if ((__s32)(f->since - began) > (__s32)(config.settle / 16))

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.sync.codec.Samples;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -31,7 +32,7 @@ class SenderClockTest {
 
   private int delayMillis(int sentMillis, int receivedMillis) {
     clock.onClock(SENDER_AHEAD + sentMillis * MILLISECOND, receivedMillis * MILLISECOND);
-    var copy = new SharedConnection(SERVER, 0, 1, 4000, ConnectionState.ESTABLISHED, 0, null);
+    var copy = new SharedConnection(Samples.WEB, 0, 1, 4000, ConnectionState.ESTABLISHED, 0, null);
     return 10 * clock.aged(List.of(copy), receivedMillis * MILLISECOND).getFirst().idle();
   }
 }
