@@ -61,7 +61,10 @@ final class SenderClock {
     if (!known) {
       return connections.stream().map(SharedConnection::asUndated).toList();
     }
-    int delay = (int) ((nowNanos - Math.min(offset, firstRoundLimit) - senderNanos + HUNDREDTH / 2) / HUNDREDTH);
+    int delay =
+        (int)
+            ((nowNanos - Math.min(offset, firstRoundLimit) - senderNanos + HUNDREDTH / 2)
+                / HUNDREDTH);
     return delay <= 0 ? connections : connections.stream().map(c -> c.older(delay)).toList();
   }
 }

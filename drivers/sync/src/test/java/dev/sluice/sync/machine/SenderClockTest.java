@@ -2,9 +2,13 @@ package dev.sluice.sync.machine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.SharedConnection;
-import dev.sluice.sync.codec.Samples;
+import java.net.InetAddress;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -12,6 +16,11 @@ import org.junit.jupiter.api.Test;
 class SenderClockTest {
   private static final long MILLISECOND = 1_000_000;
   private static final long SENDER_AHEAD = 77_000 * MILLISECOND;
+  private static final SharedConnection.Server SERVER =
+      new SharedConnection.Server(
+          new VirtualServer.Key(InetAddress.ofLiteral("192.0.2.1"), 80, Protocol.TCP),
+          new RealKey(InetAddress.ofLiteral("10.0.0.11"), 80),
+          ForwardingMethod.NAT);
 
   private final SenderClock clock = new SenderClock();
 
@@ -32,7 +41,7 @@ class SenderClockTest {
 
   private int delayMillis(int sentMillis, int receivedMillis) {
     clock.onClock(SENDER_AHEAD + sentMillis * MILLISECOND, receivedMillis * MILLISECOND);
-    var copy = new SharedConnection(Samples.WEB, 0, 1, 4000, ConnectionState.ESTABLISHED, 0, null);
+    var copy = new SharedConnection(SERVER, 0, 1, 4000, ConnectionState.ESTABLISHED, 0, null);
     return 10 * clock.aged(List.of(copy), receivedMillis * MILLISECOND).getFirst().idle();
   }
 }

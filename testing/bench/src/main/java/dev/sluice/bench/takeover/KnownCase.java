@@ -49,8 +49,11 @@ enum KnownCase {
     }
     if (failure.outcome() == Outcome.REFUSED) {
       boolean dead =
-          outages(service, failure.openedNanos(), failure.failedNanos(), timeline).findAny().isPresent();
-      return when(dead && failure.connection().origin() == Origin.REUSED_PORT, REFUSAL_ON_A_REUSED_PORT);
+          outages(service, failure.openedNanos(), failure.failedNanos(), timeline)
+              .findAny()
+              .isPresent();
+      return when(
+          dead && failure.connection().origin() == Origin.REUSED_PORT, REFUSAL_ON_A_REUSED_PORT);
     }
     boolean died =
         outages(service, failure.openedNanos() - TRANSIT_NANOS, failure.failedNanos(), timeline)

@@ -1,4 +1,5 @@
 package dev.sluice.plane.xdp.transfer;
+
 import java.util.Arrays;
 
 /**
