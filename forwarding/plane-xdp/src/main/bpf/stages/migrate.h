@@ -68,21 +68,14 @@ static __always_inline __u32 slack_for_other_connection(const struct migrated_co
 	return h->kind == MIGRATED_UNDATED ? config.settle : config.settle / 16;
 }
 
-static __always_inline int is_served_elsewhere(struct conn *c)
-{
-	struct service *service = AT(services, READ(c->key) >> SERVICE_SHIFT);
-
-	return service && READ(service->elsewhere);
-}
-
 /*
- * Has the client just opened the connection? The entry's time is then that of the handshake, so a copy that is older
- * belongs to the client's previous connection, even if both went to the same server. A backup's half-open entries are
- * left out, because their records are dated by another clock than copies.
+ * Has the client just opened the connection while an address changes hands? The entry's time is then that of the
+ * handshake, so an older copy from the former master belongs to the client's previous connection, even if both went to
+ * the same server.
  */
-static __always_inline int is_just_opened(struct conn *c, __u32 meta)
+static __always_inline int is_just_opened(__u32 meta)
 {
-	return is_young(state_of(meta)) || (is_half_open(state_of(meta)) && !is_served_elsewhere(c));
+	return config.knobs & KNOB_AWAITING && (is_young(state_of(meta)) || is_half_open(state_of(meta)));
 }
 
 /* 0: this table has an entry of the flow that is as new; an older one is deleted. */
@@ -93,7 +86,7 @@ static __always_inline int gives_way(enum table table, struct flow *f, const str
 
 	if (!c)
 		return 1;
-	if (slack && !is_template(h->state) && ((meta & REAL_MASK) != h->real || is_just_opened(c, meta)))
+	if (slack && !is_template(h->state) && ((meta & REAL_MASK) != h->real || is_just_opened(meta)))
 		slack = slack_for_other_connection(h);
 	if ((__s32)(f->since + slack - READ(c->seen)) <= 0 && !is_orphan(c, meta, f->now))
 		return 0;

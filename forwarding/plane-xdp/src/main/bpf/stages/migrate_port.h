@@ -45,6 +45,13 @@ enum port_outcome {
 
 #define PORTS_AT_ONCE 48
 
+static __always_inline int is_served_elsewhere(struct conn *c)
+{
+	struct service *service = AT(services, READ(c->key) >> SERVICE_SHIFT);
+
+	return service && READ(service->elsewhere);
+}
+
 /*
  * The other director may have evicted a handshake, a closing connection or a UDP flow, and given its port out again.
  * If it serves the holder's service, it may also have seen the end of an established connection, whose report we have

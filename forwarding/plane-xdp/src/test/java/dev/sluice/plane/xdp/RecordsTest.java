@@ -768,6 +768,7 @@ class RecordsTest {
       var _ = r.records();
       r.master.plane.setClock(1000.3);
       r.backup.plane.setClock(1000.3);
+      r.backup.plane.awaitConnections(true);
       Opened _ = open(r, r.backup, 1);
       byte[] _ = r.forward(r.backup, r.request(1, ACK, 501));
 
