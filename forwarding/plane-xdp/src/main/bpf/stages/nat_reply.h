@@ -163,7 +163,7 @@ static __always_inline int find_wildcard_reply(struct opening *o, __u32 *first)
 	if (!o || !e || !first)
 		return 0;
 #pragma nounroll
-	for (__u32 kind = SERVERS_PORTS; kind < SERVERS_KINDS; kind++) {
+	for (__u32 kind = SERVERS_MARKS; kind < SERVERS_KINDS; kind++) {
 		__u32 at = first_server(e, o->flow.family, kind), number;
 
 		if (!at)

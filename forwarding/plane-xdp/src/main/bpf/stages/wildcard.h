@@ -178,12 +178,15 @@ static __always_inline __u32 find_wildcard4(struct packet *p)
 	return wildcard_service(e, FAMILY_IPV4);
 }
 
-/* The kinds of services that a server may belong to. */
+/*
+ * The kinds of services that a server may belong to. A client port may have an entry in several of them, so a reply
+ * tries those first that know which port of the server the client has used.
+ */
 enum server_kind {
 	SERVERS_EXACT, /* of its address and port */
+	SERVERS_MARKS, /* of firewall marks */
 	SERVERS_PORTS, /* of all its ports */
 	SERVERS_FTP,   /* of FTP's data */
-	SERVERS_MARKS, /* of firewall marks */
 	SERVERS_KINDS,
 };
 

@@ -248,6 +248,29 @@ class SharedClientPortTest {
   }
 
   @Test
+  void aReplyOfAMarkIsNotTakenForOneOfAServiceOfAllPorts() {
+    run((_, r) -> {
+      r.persistent();
+      var server = List.of(new Real(new RealKey(Rig.ip(family.server), 0), 1, NAT));
+      var vip = new ServiceTable.Prefix(Rig.ip(family.vip), family == Family.IPV6 ? 128 : 32);
+      Scheduling rr = Scheduling.of("rr");
+      VirtualServer.Key allPorts = Rig.key(Protocol.TCP, family.vip, 0);
+      Features proxied = r.features.withSynProxy(SynProxy.ON);
+      r.rig.apply(
+          new ServiceTable(
+              List.of(
+                  new ServiceTable.Service(mark(), rr, r.persistence, proxied, server),
+                  new ServiceTable.Service(allPorts, rr, r.persistence, r.features, server)),
+              List.of(new MarkRule(7, version(), "", null, vip, null, Ports.ALL, new Ports(81, 81)))));
+      Connection marked = connect(r, 81);
+      Connection other = connect(r, 82);
+
+      assertThat(r.forward(marked.reply(Frame.ACK)).sequence()).isEqualTo(marked.ack.acknowledges());
+      assertThat(r.forward(other.reply(Frame.ACK)).sequence()).isEqualTo(other.ack.acknowledges());
+    });
+  }
+
+  @Test
   void aStaleEntryOfAnotherNatServiceGivesWayToo() {
     run((_, r) -> {
       List<Real> server = List.of(new Real(r.key(1), 1, NAT));
