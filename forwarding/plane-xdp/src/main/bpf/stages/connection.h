@@ -125,13 +125,14 @@ __noinline int without_server(struct opening *o)
 }
 
 /*
- * May a SYN on an established entry be a second connection from the same client port, to another port of the service?
- * It then follows the first one to a drained server, because another server would reset the first.
+ * Does a SYN stay with its entry's drained server? A repeated one does, because the server repeats its SYN-ACK at the
+ * same time, and the client may accept that. With many ports, a SYN on an established entry may be a second connection
+ * from the same client port, and another server would reset the first.
  */
-static __always_inline int shares_entry(struct opening *o, struct real *real, __u32 meta)
+static __always_inline int stays_in_drain(struct opening *o, struct real *real, __u32 meta)
 {
-	return o->event == EV_SYN && is_established(state_of(meta)) && is_drained(real) &&
-	       has_many_ports(AT(services, o->flow.service));
+	return o->event == EV_SYN && is_drained(real) && is_active(state_of(meta)) &&
+	       (is_half_open(state_of(meta)) || has_many_ports(AT(services, o->flow.service)));
 }
 
 /*
@@ -243,7 +244,7 @@ __noinline int find_flow(struct opening *o)
 			return -VERDICT_PROXIED;
 		number = meta & REAL_MASK;
 		real = AT(reals, number);
-		if (!real || real->flags & REAL_REMOVED || (is_leaving(o, real) && !is_spared(o) && !shares_entry(o, real, meta)))
+		if (!real || real->flags & REAL_REMOVED || (is_leaving(o, real) && !is_spared(o) && !stays_in_drain(o, real, meta)))
 			return FLOW_WITHOUT_SERVER;
 		return follow_request(o, table, c, meta, real) ? number : -VERDICT_CONTENDED;
 	}

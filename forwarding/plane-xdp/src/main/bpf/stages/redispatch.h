@@ -173,7 +173,7 @@ __noinline int classify_syn(struct opening *o)
 	if (!answered && !is_paused_or_down(real) && o->flow.now - READ(h.conn->seen) >= REPEATED_AFTER)
 		watch_syn(o->meta & REAL_MASK, o->flow.now, 1);
 	/* The server repeats its SYN-ACK when the client repeats its SYN, so the client may be connected by now. */
-	if (o->has_data || (answered && is_drained(real)))
+	if (o->has_data || (is_drained(real) && (answered || !answers_pass(o->meta))))
 		return SYN_STAYS;
 	if (state_of(o->meta) == ST_SYNACK) /* also by secure_tcp, after a SYN-ACK */
 		return answered ? SYN_ORDINARY : SYN_STAYS;

@@ -53,7 +53,7 @@ final class RedispatchRig {
   private final PortRig ports;
   private final Hook hook;
   private final Family family;
-  private final ForwardingMethod method;
+  final ForwardingMethod method;
   private final List<PlaneEvent> events = new ArrayList<>();
   private double seconds = 1000;
 

@@ -379,16 +379,18 @@ class RedispatchTest {
   }
 
   @Test
-  void aDrainedServerKeepsTheHandshakeThatItHasAnswered() {
+  void aDrainedServerKeepsTheHandshakeThatItMayHaveAnswered() {
     with(
-        TRANSLATING,
+        ALL,
         r -> {
           r.serve(3);
           Segment syn = r.syn(1000);
           Segment sent = r.forward(syn);
-          r.forward(acceptance(sent));
-          r.pass(1);
+          if (TRANSLATING.contains(r.method)) {
+            r.forward(acceptance(sent));
+          }
           int server = r.serverOf(syn);
+          r.pass(1);
           r.lose(server, Lost.DRAINED);
           assertThat(r.serverOf(syn)).isEqualTo(server);
           assertThat(r.forward(syn).port()).isEqualTo(sent.port());
