@@ -169,7 +169,9 @@ static __always_inline int follow_request(struct opening *o, enum table table, s
 	/* A repeated SYN is to get the same cookie again, and would go to the server from CLOSE. */
 	if (o->event == EV_RST && state_of(meta) == ST_TIME_WAIT && sends_cookies(real->service))
 		return 1;
-	o->ripe = table == EMBRYONIC && is_young(next_state_of(c, o->side, state_of(meta), o->event));
+	/* After a takeover, a FIN may be the first segment that follows a record. Only the main table's ends are shared. */
+	o->ripe = table == EMBRYONIC && (is_young(next_state_of(c, o->side, state_of(meta), o->event)) ||
+					 (o->event == EV_FIN && is_half_open(state_of(meta)) && is_synced()));
 	if (!o->ripe)
 		follow(c, meta, o->event, o->flow.now, has_states(o->protocol), o->side);
 	if (config.features & FEATURE_REDISPATCH && is_half_open(state_of(meta)) && o->event == EV_ACK &&

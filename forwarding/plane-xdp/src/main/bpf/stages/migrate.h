@@ -73,9 +73,9 @@ static __always_inline __u32 slack_for_other_connection(const struct migrated_co
  * handshake, so an older copy from the former master belongs to the client's previous connection, even if both went to
  * the same server.
  */
-static __always_inline int is_just_opened(__u32 meta)
+static __always_inline int is_just_opened(enum table table, __u32 meta)
 {
-	return config.knobs & KNOB_AWAITING && (is_young(state_of(meta)) || is_half_open(state_of(meta)));
+	return config.knobs & KNOB_AWAITING && (table == EMBRYONIC || is_young(state_of(meta)));
 }
 
 /* 0: this table has an entry of the flow that is as new; an older one is deleted. */
@@ -86,7 +86,7 @@ static __always_inline int gives_way(enum table table, struct flow *f, const str
 
 	if (!c)
 		return 1;
-	if (slack && !is_template(h->state) && ((meta & REAL_MASK) != h->real || is_just_opened(meta)))
+	if (slack && !is_template(h->state) && ((meta & REAL_MASK) != h->real || is_just_opened(table, meta)))
 		slack = slack_for_other_connection(h);
 	if ((__s32)(f->since + slack - READ(c->seen)) <= 0 && !is_orphan(c, meta, f->now))
 		return 0;

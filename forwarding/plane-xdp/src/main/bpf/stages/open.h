@@ -350,6 +350,9 @@ __noinline int promote(struct opening *o)
 				count_event(EVENT_PROMOTED);
 				count_completed(o->flow.service);
 				assure(o);
+				c = o->event == EV_FIN ? find_conn(MAIN, &o->flow, &meta) : 0;
+				if (c)
+					change_state(c, meta, state_after(o->side, state, EV_FIN));
 			}
 		}
 	}

@@ -195,7 +195,8 @@ static __always_inline void follow(struct conn *c, __u32 meta, __u32 event, __u3
 	__u32 next = states ? next_state_of(c, side, state, event) : state;
 	__u32 seen = READ(c->seen);
 
-	if (next == ST_UDP_NEW || is_young(next)) {
+	/* A server's SYN-ACK begins a new connection on the entry, whose time is then that of this handshake. */
+	if (next == ST_UDP_NEW || (is_young(next) && !(event == EV_SYN && side == SIDE_SERVER))) {
 		if (state == next && now - seen < config.settle)
 			return;
 		if (state == next)

@@ -633,6 +633,28 @@ class RecordsTest {
     });
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"DR", "NAT"})
+  void theEndOfAConnectionIsSentIfItsFinIsTheFirstSegmentAfterATakeover(ForwardingMethod method) {
+    run(r -> {
+      r.apply(table(method));
+      if (method.translates()) {
+        Opened _ = open(r, r.master, 1);
+      } else {
+        byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
+      }
+      assertThat(r.share()).hasSize(1);
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+
+      byte[] _ = r.forward(r.backup, r.request(1, FIN | ACK, 501));
+
+      ConnectionStore store = r.backup.plane.connectionStore();
+      long _ = store.look();
+      var _ = r.master.plane.connectionStore().enter(store.changed(0, 0).connections());
+      assertThat(states(r.master)).containsExactly(method.translates() ? "CLOSE_WAIT" : "FIN_WAIT");
+    });
+  }
+
   /** The master gives a port out again as soon as both sides have finished. */
   @Test
   void theEndOfAConnectionReachesTheBackupAfterItsLocalPortHasChangedHands() {
