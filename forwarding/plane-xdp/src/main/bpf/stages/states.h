@@ -127,6 +127,14 @@ static __always_inline __u32 client_side(struct real *real)
 	return real->method == METHOD_NAT ? SIDE_CLIENT : SIDE_ONLY;
 }
 
+/* An FTP login must follow its client's persistence entry, as its data connections do. A drain may have moved that. */
+static __always_inline int is_ftp(__u32 number)
+{
+	struct service *service = AT(services, number);
+
+	return service && service->ftp;
+}
+
 /* Is a SYN, or an INIT, on this entry a new connection? docs/development/ipvs.md#reused-ports */
 static __always_inline int is_reusable(__u32 meta, __u32 event)
 {
@@ -141,7 +149,7 @@ static __always_inline int is_reusable(__u32 meta, __u32 event)
 	real = AT(reals, number);
 	if (!real)
 		return 0;
-	if (mode & 2 && state == ST_FIN_WAIT && client_side(real) == SIDE_ONLY)
+	if (state == ST_FIN_WAIT && client_side(real) == SIDE_ONLY && (mode & 2 || (mode && is_ftp(real->service))))
 		return 1;
 	/* Closed perhaps by a stranger: its server keeps it, but one that is to get no new connections. */
 	if (mode & 3 && (state == ST_CLOSE || state == ST_SCTP_CLOSED))

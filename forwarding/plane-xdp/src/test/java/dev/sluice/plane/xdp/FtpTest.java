@@ -185,6 +185,22 @@ class FtpTest {
   }
 
   @Test
+  void aLoginFromAPortOfBeforeTheDrainGoesWhereItsDataConnectionsGo() {
+    with(
+        List.of(DR),
+        r -> {
+          r.serve(1);
+          connect(r, 1, 1000, 21);
+          close(r, 1, 1000, 21);
+          r.serve(2);
+          r.lose(1, Lost.DRAINED);
+          assertThat(connect(r, 1, 1001, 21)).isEqualTo(2);
+          r.lose(1, Lost.NO);
+          assertThat(connect(r, 1, 1000, 21)).isEqualTo(connect(r, 1, 1002, 30_000));
+        });
+  }
+
+  @Test
   void aDrainedServerThatMayBeOffKeepsOnlyItsConnections() {
     with(
         List.of(DR),
