@@ -255,12 +255,13 @@ class SharedClientPortTest {
       var vip = new ServiceTable.Prefix(Rig.ip(family.vip), family == Family.IPV6 ? 128 : 32);
       Scheduling rr = Scheduling.of("rr");
       VirtualServer.Key allPorts = Rig.key(Protocol.TCP, family.vip, 0);
-      Features proxied = r.features.withSynProxy(SynProxy.ON);
+      Features plain = r.features;
+      r.features = plain.withSynProxy(SynProxy.ON);
       r.rig.apply(
           new ServiceTable(
               List.of(
-                  new ServiceTable.Service(mark(), rr, r.persistence, proxied, server),
-                  new ServiceTable.Service(allPorts, rr, r.persistence, r.features, server)),
+                  new ServiceTable.Service(mark(), rr, r.persistence, r.features, server),
+                  new ServiceTable.Service(allPorts, rr, r.persistence, plain, server)),
               List.of(new MarkRule(7, version(), "", null, vip, null, Ports.ALL, new Ports(81, 81)))));
       Connection marked = connect(r, 81);
       Connection other = connect(r, 82);
