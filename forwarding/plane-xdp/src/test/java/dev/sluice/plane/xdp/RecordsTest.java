@@ -852,6 +852,29 @@ class RecordsTest {
     });
   }
 
+  /** A director that has just started gets its first pages before it gets records. */
+  @Test
+  void aConnectionThatAPageCaughtBetweenTwoScansHasItsEndSentWithoutRecords() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.DR));
+      r.master.plane.record(new Recording(true, List.of(), List.of()));
+      ConnectionStore store = r.master.plane.connectionStore();
+      for (int flags : new int[] {SYN, ACK, FIN | ACK}) {
+        byte[] _ = r.forward(r.master, r.request(1, flags, 501));
+      }
+      long first = store.look();
+      byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+      var _ = r.backup.plane.connectionStore().enter(store.changed(0, 0).connections());
+      byte[] _ = r.forward(r.master, r.request(1, FIN | ACK, 501));
+
+      long _ = store.look();
+      var _ = r.backup.plane.connectionStore().enter(store.changed(first, 0).connections());
+
+      assertThat(states(r.backup)).containsExactly("FIN_WAIT");
+    });
+  }
+
   @Test
   void aPeersHandshakeIsNotSentBackUnlessAPacketHasContinuedIt() {
     run(r -> {

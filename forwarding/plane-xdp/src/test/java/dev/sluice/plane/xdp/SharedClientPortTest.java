@@ -262,11 +262,13 @@ class SharedClientPortTest {
               List.of(
                   new ServiceTable.Service(mark(), rr, r.persistence, r.features, server),
                   new ServiceTable.Service(allPorts, rr, r.persistence, plain, server)),
-              List.of(new MarkRule(7, version(), "", null, vip, null, Ports.ALL, new Ports(81, 81)))));
+              List.of(
+                  new MarkRule(7, version(), "", null, vip, null, Ports.ALL, new Ports(81, 81)))));
       Connection marked = connect(r, 81);
       Connection other = connect(r, 82);
 
-      assertThat(r.forward(marked.reply(Frame.ACK)).sequence()).isEqualTo(marked.ack.acknowledges());
+      assertThat(r.forward(marked.reply(Frame.ACK)).sequence())
+          .isEqualTo(marked.ack.acknowledges());
       assertThat(r.forward(other.reply(Frame.ACK)).sequence()).isEqualTo(other.ack.acknowledges());
     });
   }

@@ -294,9 +294,10 @@ final class ConnectionChanges {
     boolean unreported = false;
     // A template that was prolonged may have a time before its last report.
     boolean prolonged = changed && ConnectionState.of(state).template();
-    // The client may have opened and closed it again since the last look. Its record has then left
-    // a half-open entry at the peers, which only this report replaces.
-    boolean reused = changed && recorded && isClosingTcp(ConnectionState.of(state));
+    // The client may have opened and closed it again since the last look. Its record, or a page
+    // that was read in between, has then left an open entry at the peers, which only this report
+    // replaces.
+    boolean reused = changed && isClosingTcp(ConnectionState.of(state));
     if ((copied && !changed) || (over[state] && !known && !moving && !recorded)) {
       mark(way, look | TAKEN, says);
     } else if (same && last != 0 && !prolonged && !reused) {
