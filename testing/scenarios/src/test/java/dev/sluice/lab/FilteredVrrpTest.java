@@ -31,6 +31,7 @@ class FilteredVrrpTest {
   private Lab lab;
   private Segment lan;
   private Path key;
+  private String file;
   private Director lb1;
   private Director lb2;
   private Probe probe;
@@ -50,6 +51,11 @@ class FilteredVrrpTest {
     Problem notice = problems.awaitRaised(ProblemCode.ADVERTS_FILTERED, "IP protocol 112");
     assertThat(lb2.verb("why", "instance", "web").out()).contains("only the copies arrive");
     assertThat(lb2.verb("doctor").out()).contains("depends on their copies");
+    lb2.configure(file + "connection_sync {\n  key " + key + "\n  port 8850\n}\n");
+    Command.Result refused = lb2.verb("reload");
+    assertThat(refused.status()).isNotZero();
+    assertThat(refused.out() + refused.err()).contains("changes the sync port");
+    lb2.configure(file);
     lb2.host().exec("nft", "delete table inet f");
     problems.awaitEnded(notice);
 
@@ -116,7 +122,7 @@ class FilteredVrrpTest {
     }
     key = lab.folder("key").resolve("sync.key");
     SyncKey.writeTo(key);
-    String file = ClusterPairTest.FILE.replace("/etc/sluice/sync.key", key.toString());
+    file = ClusterPairTest.FILE.replace("/etc/sluice/sync.key", key.toString());
     lb1 = Director.of(lan.join(lab.host("lb1"), "192.0.2.11/24"), Requirements.sluice(), file);
     lb2 = Director.of(lan.join(lab.host("lb2"), "192.0.2.12/24"), Requirements.sluice(), file);
   }

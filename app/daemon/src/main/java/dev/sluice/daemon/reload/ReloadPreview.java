@@ -14,9 +14,12 @@ import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.Reloader.Running;
 import dev.sluice.daemon.reload.Reloader.Target;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.vrrp.VrrpSnapshot;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -159,12 +162,28 @@ final class ReloadPreview {
     if (split != null) {
       return split;
     }
+    Diagnosis filtered = FilteredVrrpRule.refusal(copyPorts(), next.configuration(), verb);
+    if (filtered != null) {
+      return filtered;
+    }
     ConfigEnvironment machine = ConfigEnvironment.ofThisMachine();
     return PeerRule.refusal(
         running.loaded().configuration(),
         next.configuration(),
         address -> machine.ownAddresses().stream().anyMatch(own -> own.address().equals(address)),
         verb);
+  }
+
+  /** Returns the instances that receive only copies of adverts, each with the copies' port. */
+  private Map<String, Integer> copyPorts() {
+    Map<String, Integer> ports = new HashMap<>();
+    for (VrrpSnapshot.Instance instance : target.vrrp().instances()) {
+      VrrpSnapshot.Copies copies = instance.adverts().copies();
+      if (!copies.onlyFrom().isEmpty()) {
+        ports.put(instance.name(), copies.port());
+      }
+    }
+    return ports;
   }
 
   /** The number of diagnostics of this severity or a higher one. */

@@ -195,7 +195,10 @@ final class CauseText {
         "it is MASTER as well, and its adverts do not leave it, or the network between"
             + " drops them; or its daemon has died and the address has not expired yet; or somebody gave it the address manually",
         arriving(host),
-        ask(host)
+        (instance.adverts().copies().silent().isEmpty()
+                ? ""
+                : "if you have just changed the sync port or the key, undo that change; otherwise ")
+            + ask(host)
             + "; if it names no cause: "
             + (instance.adverts().unicast()
                 ? "let the network pass " + protocol() + " between the two"
