@@ -355,7 +355,7 @@ public enum ProblemCode {
       "allow IP protocol 112 between the directors, in their firewalls and in the network; if the network cannot carry it, nothing needs to be done"),
   SYNC_RECORDS_MISSING(
       NOTICE,
-      "A peer's records of new connections do not arrive, or some keep getting lost, so a takeover from it would reset connections of its last 0.1 s, or of about a second if only its daemon dies.",
+      "A peer's sync datagrams, which announce new connections, do not arrive, or some keep getting lost, so a takeover from it would break connections of its last 0.1 s, or of about a second if only its daemon dies.",
       "allow the sync port for UDP, too, remove any packet loss between the directors, and run the same version on all of them"),
   IPVS_SYNC_OPEN(
       NOTICE,

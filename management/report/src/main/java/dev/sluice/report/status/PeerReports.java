@@ -141,7 +141,7 @@ public final class PeerReports {
           case FINE -> null;
           case BLOCKED ->
               new Diagnosis(
-                  "the records of " + p.label() + " do not arrive",
+                  "the sync datagrams of " + p.label() + " do not arrive",
                   "allow "
                       + port
                       + " from "
@@ -149,22 +149,23 @@ public final class PeerReports {
                       + " in the saved firewall rules here, and on the way");
           case LOSSY ->
               new Diagnosis(
-                  "some records of " + p.label() + " are lost on the way",
+                  "some sync datagrams of " + p.label() + " are lost on the way",
                   "look for packet loss between the directors, a rate limit on "
                       + port
                       + ", or a CPU overload here ('nstat -az UdpRcvbufErrors' rises)");
           case NO_SOCKET ->
               new Diagnosis(
-                  "the records of " + p.label() + " cannot be received on " + port,
+                  "the sync datagrams of " + p.label() + " cannot be received on " + port,
                   "end the program that 'ss -ulpn' shows on that port, or set another 'port' in connection_sync on all directors");
           case NOT_SENT ->
               new Diagnosis(
-                  p.label() + " sends no records, as it runs an older version or has no service",
+                  p.label()
+                      + " sends no sync datagrams, as it runs an older version or has no service",
                   "upgrade it, and give it the same services");
           case PAUSED ->
               new Diagnosis(
                   p.label()
-                      + " sends no records while it has more than 50,000 new connections a second",
+                      + " sends no sync datagrams while it has more than 50,000 new connections a second",
                   "if this is a SYN flood, set 'syn_proxy' for the service");
         };
     if (why == null) {
@@ -173,7 +174,7 @@ public final class PeerReports {
     String cost =
         ": a takeover "
             + (state == RecordState.NOT_SENT ? "in either direction" : "from it")
-            + (state == RecordState.LOSSY ? " would reset some of the" : " would reset the")
+            + (state == RecordState.LOSSY ? " would break some of the" : " would break the")
             + " connections of the last 0.1 s, or of about a second if only the daemon dies";
     return List.of(
         ProblemCode.SYNC_RECORDS_MISSING.of(
