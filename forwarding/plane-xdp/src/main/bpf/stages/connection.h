@@ -182,9 +182,10 @@ static __always_inline int follow_request(struct opening *o, enum table table, s
 
 /*
  * Is the SYN proxy to check this ACK for a cookie, although its flow has an entry? An entry that has not ended can be
- * stale only shortly after another director has served the client. Some clients probe a window with one byte.
+ * stale shortly after another director has served the client, or if it is a peer's handshake that nothing has followed.
+ * Some clients probe a window with one byte.
  */
-__noinline int may_answer_cookie(struct opening *o, __u32 state)
+__noinline int may_answer_cookie(struct opening *o, __u32 state, __s32 silent)
 {
 	struct service *service = o ? AT(services, o->flow.service) : 0;
 	struct proof *proof = proof_space();
@@ -197,7 +198,8 @@ __noinline int may_answer_cookie(struct opening *o, __u32 state)
 		proof->check = CHECK_NONE;
 		return 0;
 	}
-	if (state != ST_TIME_WAIT && state != ST_CLOSE && !is_migrating() && !are_peers_opening(o->flow.now))
+	if (state != ST_TIME_WAIT && state != ST_CLOSE && (state != ST_SYNACK || silent <= (__s32)config.settle) &&
+	    !is_migrating() && !are_peers_opening(o->flow.now))
 		return 0;
 	ask_client(&o->flow);
 	proof->check = CHECK_REQUESTED;
@@ -242,7 +244,7 @@ __noinline int find_flow(struct opening *o)
 		if (!is_usable(c, meta, o->event, o->flow.now))
 			return FLOW_OPENS;
 		if (!ASKS && config.features & FEATURE_FULL && o->event == EV_ACK && o->protocol == IPPROTO_TCP &&
-		    may_answer_cookie(o, state_of(meta)))
+		    may_answer_cookie(o, state_of(meta), o->flow.now - READ(c->seen)))
 			return -VERDICT_PROXIED;
 		number = meta & REAL_MASK;
 		real = AT(reals, number);

@@ -778,6 +778,55 @@ class RecordsTest {
     });
   }
 
+  /**
+   * The master's daemon is dead, so the backup has only the record of the first connection. The
+   * master has answered the client's next SYN, to another port, just before the takeover.
+   */
+  @Test
+  void aCookieForAnotherPortReplacesARecordThatHasStayedSilent() {
+    run(r -> {
+      Real server = server(11, ForwardingMethod.NAT, ClientAddress.HIDDEN);
+      var allPorts =
+          new ServiceTable.Service(
+              Rig.key(Protocol.TCP, family.vip, 0),
+              Scheduling.of("rr"),
+              new Persistence(60, family == Family.IPV4 ? 32 : 128),
+              Features.NONE.withSynProxy(SynProxy.ON),
+              List.of(new Real(new RealKey(server.key().address(), 0), 1, server.method())));
+      r.apply(new ServiceTable(List.of(allPorts)));
+      Segment first = r.request(1, SYN, 0);
+      long cookie = Segment.of(r.forward(r.master, first)).sequence();
+      Segment call = Segment.of(r.forward(r.master, r.request(1, ACK, cookie + 1)));
+      byte[] _ = r.forward(r.master, call.answer(500, call.sequence() + 1, SYN | ACK));
+      var _ = r.backup.plane.connectionStore().enter(r.records());
+      assertThat(states(r.backup)).contains("SYNACK");
+      close(r, r.master, call, cookie + 1);
+      var second =
+          new Segment(
+              first.from(),
+              first.port(),
+              first.to(),
+              81,
+              70_000,
+              0,
+              SYN,
+              first.options(),
+              RecordRig.NONE);
+      long next = Segment.of(r.forward(r.master, second)).sequence() + 1;
+      Segment ack = second.next(70_001, next, ACK);
+
+      for (double now : List.of(1000.5, 1001.5, 1003.0)) {
+        r.backup.plane.setClock(now);
+        var _ = r.send(r.backup, ack);
+      }
+      r.backup.plane.setClock(1007);
+
+      assertThat(Segment.of(r.forward(r.backup, ack)))
+          .extracting(Segment::flags, Segment::toPort)
+          .containsExactly(SYN, 81);
+    });
+  }
+
   /** The VIP has just moved, and the old master still reports the end of the first connection. */
   @Test
   void theEndOfAConnectionDoesNotReplaceTheNextOneToTheSameServer() {
