@@ -120,9 +120,8 @@ class RestartTest {
     assertThat(alone.get("priority_terms").items().toString()).contains("plane");
     assertThat(crippled.ask("status").get("plane").get("note").text()).isNotEmpty();
     lab.await("its first advert", () -> !wire.adverts(0, RouterPair.PREFERRED).isEmpty());
-    assertThat(wire.adverts(0, RouterPair.PREFERRED))
-        .isNotEmpty()
-        .allSatisfy(advert -> assertThat(advert.priority()).isEqualTo(1));
+    // Later adverts may have priority 0, with which a master that cannot forward offers the VIP.
+    assertThat(wire.adverts(0, RouterPair.PREFERRED).getFirst().priority()).isEqualTo(1);
 
     peer.start();
     lab.await(
