@@ -112,6 +112,7 @@ final class MixedLoad extends Load {
         services.stream()
             .filter(other -> other.vip().equals(own.vip()) && other.isUdp() == own.isUdp())
             .filter(other -> !other.equals(own) && !other.isFtp())
+            .filter(other -> !own.hasAmbiguousRepliesWith(other))
             .toList();
     boolean sameService = own.ports().size() > 1 && (others.isEmpty() || by(70));
     if (!sameService && others.isEmpty()) {

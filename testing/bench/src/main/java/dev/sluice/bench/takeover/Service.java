@@ -75,6 +75,14 @@ record Service(int number, Features features, String vip) implements Target {
     return features.kind() == ServiceKind.FTP;
   }
 
+  /** The manual rules out one NAT server in an FTP service and an all-port service. */
+  boolean hasAmbiguousRepliesWith(Service other) {
+    return isFtp()
+        && other.features.kind() == ServiceKind.ALL_PORTS
+        && features.method() == Features.Method.NAT
+        && other.features.method() == Features.Method.NAT;
+  }
+
   boolean isUdp() {
     return features.protocol() == Protocol.UDP;
   }
