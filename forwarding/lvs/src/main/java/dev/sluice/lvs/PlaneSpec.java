@@ -73,9 +73,14 @@ public record PlaneSpec(
    *
    * @param unusableFor the services whose servers have the address too, so that full NAT must not
    *     send from it
+   * @param movesWith the services with full NAT whose VIPs a director only has together with this
+   *     address
    */
   public record VirtualAddress(
-      String device, InetAddress address, Set<VirtualServer.Key> unusableFor) {}
+      String device,
+      InetAddress address,
+      Set<VirtualServer.Key> unusableFor,
+      Set<VirtualServer.Key> movesWith) {}
 
   /**
    * Slots that a schedule takes at most: weights make it longer than the list of servers, and hash

@@ -57,6 +57,11 @@ public final class VipsOnServers {
     return overlap(holdersOf(vip), servers(service, ForwardingMethod.FULLNAT::equals));
   }
 
+  /** Returns all services with full NAT. */
+  public List<VirtualServer.Key> fullNatServices() {
+    return fullNat.stream().flatMap(service -> service.keys().stream()).toList();
+  }
+
   /** The services with full NAT that have a server with this VIP. */
   public Set<VirtualServer.Key> fullNatServicesBehind(InetAddress vip) {
     Set<Object> withVip = holdersOf(vip);

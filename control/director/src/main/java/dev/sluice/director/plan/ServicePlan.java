@@ -1,7 +1,6 @@
 package dev.sluice.director.plan;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.VipsOnServers;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.global.GlobalDefs;
@@ -9,7 +8,6 @@ import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.SelectedService;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.MarkRule;
@@ -23,7 +21,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -179,7 +176,7 @@ public record ServicePlan(
         slots,
         fullNat,
         hasIpv6(from),
-        virtualAddresses(from),
+        PlaneAddresses.of(from, rules(from)),
         from.lvs().nativeXdp(),
         otherDirectors(from.cluster()));
   }
@@ -235,25 +232,6 @@ public record ServicePlan(
     VirtualServer.SorryServer sorry = service.pool().sorryServer();
     return (sorry != null && sorry.address() instanceof Inet6Address)
         || service.realServers().stream().anyMatch(r -> r.address() instanceof Inet6Address);
-  }
-
-  /** The addresses of all VRRP instances, with their devices. */
-  private static List<PlaneSpec.VirtualAddress> virtualAddresses(Configuration from) {
-    var onServers = new VipsOnServers(from);
-    var all = new ArrayList<PlaneSpec.VirtualAddress>();
-    for (VrrpInstance instance : from.vrrpInstances()) {
-      Stream.of(instance.held().addresses(), instance.held().excludedAddresses())
-          .flatMap(List::stream)
-          .forEach(a -> {
-            String device = a.device() == null ? instance.interfaceName() : a.device();
-            if (device != null) {
-              all.add(
-                  new PlaneSpec.VirtualAddress(
-                      device, a.address(), onServers.fullNatServicesBehind(a.address())));
-            }
-          });
-    }
-    return all;
   }
 
   private static int slots(VirtualServer of) {

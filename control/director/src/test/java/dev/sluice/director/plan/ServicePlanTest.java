@@ -89,6 +89,41 @@ class ServicePlanTest {
           .configuration();
 
   @Test
+  void aLocalAddressMovesWithTheFullNatServicesOfItsOwnInstance() {
+    String text =
+        """
+        vrrp_instance A {
+            interface eth0
+            virtual_router_id 51
+            virtual_ipaddress {
+                192.0.2.10
+                10.0.0.1 dev eth1
+            }
+        }
+        vrrp_instance B {
+            interface eth0
+            virtual_router_id 52
+            virtual_ipaddress {
+                10.0.0.2 dev eth1
+            }
+        }
+        virtual_server 192.0.2.10 80 {
+            lb_kind FNAT
+            protocol TCP
+            real_server 10.0.0.21 80 {
+            }
+        }
+        """;
+    Configuration file =
+        ConfigLoader.parse("x", text, ConfigEnvironment.ofDirector("a")).configuration();
+    VirtualServer.Key service = file.virtualServers().getFirst().key();
+    assertThat(ServicePlan.of(file, true, true).plane().virtualAddresses())
+        .filteredOn(vip -> vip.movesWith().contains(service))
+        .extracting(vip -> vip.address().getHostAddress())
+        .containsExactly("192.0.2.10", "10.0.0.1");
+  }
+
+  @Test
   void aGroupIsOnePool() {
     ServicePlan plan = ServicePlan.of(CONFIGURATION, true, true);
     assertThat(plan.pools().keySet())

@@ -248,16 +248,25 @@ public final class NextHops implements AutoCloseable {
     return virtualAddresses;
   }
 
-  /** The VIPs on this device, in the family of {@code like}, from which a service may send. */
+  /**
+   * The VIPs on this device, in the family of {@code like}, from which a service may send. A
+   * director that has none of them gets those that will arrive with the service's own VIP. Its
+   * first connections after a takeover would otherwise use an address that cannot move.
+   */
   public List<InetAddress> virtualAddresses(
       int ifindex, InetAddress like, VirtualServer.Key service) {
     Link link = links.get(ifindex);
     String device = link == null ? "" : link.name();
-    return virtualAddresses.stream()
-        .filter(v -> v.device().equals(device) && !v.unusableFor().contains(service))
+    List<VirtualAddress> usable =
+        virtualAddresses.stream()
+            .filter(v -> v.device().equals(device) && !v.unusableFor().contains(service))
+            .filter(v -> v.address().getClass() == like.getClass())
+            .filter(v -> !v.address().isLinkLocalAddress())
+            .toList();
+    boolean holdsOne = usable.stream().anyMatch(v -> held.contains(v.address()));
+    return usable.stream()
+        .filter(v -> holdsOne ? held.contains(v.address()) : v.movesWith().contains(service))
         .map(VirtualAddress::address)
-        .filter(address -> address.getClass() == like.getClass())
-        .filter(held::contains)
         .toList();
   }
 
