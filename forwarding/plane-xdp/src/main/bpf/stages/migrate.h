@@ -71,11 +71,12 @@ static __always_inline __u32 slack_for_other_connection(const struct migrated_co
 /*
  * Has the client just opened the connection while an address changes hands? The entry's time is then that of the
  * handshake, so an older copy from the former master belongs to the client's previous connection, even if both went to
- * the same server.
+ * the same server. A handshake is in the main table if its SYN has met a half-closed entry.
  */
 static __always_inline int is_just_opened(enum table table, __u32 meta)
 {
-	return config.knobs & KNOB_AWAITING && (table == EMBRYONIC || is_young(state_of(meta)));
+	return config.knobs & KNOB_AWAITING &&
+	       (table == EMBRYONIC || is_young(state_of(meta)) || is_half_open(state_of(meta)));
 }
 
 /* 0: this table has an entry of the flow that is as new; an older one is deleted. */

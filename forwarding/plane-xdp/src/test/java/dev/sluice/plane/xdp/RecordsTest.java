@@ -827,6 +827,40 @@ class RecordsTest {
     });
   }
 
+  /** The old master has seen only the server's FIN, and the new master only the client's. */
+  @Test
+  void aCopyDoesNotReplaceAHandshakeOnAHalfClosedEntry() {
+    run(r -> {
+      List<Real> one = List.of(server(11, ForwardingMethod.FULLNAT, ClientAddress.PROXY_V2));
+      r.apply(
+          table("rr", new Persistence(60, family == Family.IPV4 ? 32 : 128), Features.NONE, one));
+      Opened first = open(r, r.master, 1);
+      Segment call = first.syn();
+      Segment sent =
+          Segment.of(r.forward(r.master, r.request(1, ACK, first.synAck().sequence() + 1)));
+      long received = sent.sequence() + sent.data().length;
+      var _ = r.backup.plane.connectionStore().enter(r.records());
+      r.master.plane.setClock(1000.1);
+      r.backup.plane.setClock(1000.1);
+      byte[] _ = r.forward(r.master, call.answer(501, received, FIN | ACK));
+      r.backup.plane.awaitConnections(true);
+      byte[] _ = r.forward(r.backup, r.request(1, FIN | ACK, first.synAck().sequence() + 2));
+      byte[] _ = r.forward(r.backup, call.answer(502, received + 1, ACK));
+
+      r.master.plane.setClock(1000.2);
+      r.backup.plane.setClock(1000.2);
+      Segment again = r.request(1, SYN, 0).next(70_000, 0, SYN);
+      Segment second = Segment.of(r.forward(r.backup, again));
+      Segment answer = second.answer(90_000, second.sequence() + 1, SYN | ACK);
+      long next = Segment.of(r.forward(r.backup, answer)).sequence() + 1;
+      copyTable(r);
+
+      assertThat(Segment.of(r.forward(r.backup, again.next(70_001, next, ACK))))
+          .extracting(Segment::port, Segment::acknowledges)
+          .containsExactly(second.port(), 90_001L);
+    });
+  }
+
   /** The VIP has just moved, and the old master still reports the end of the first connection. */
   @Test
   void theEndOfAConnectionDoesNotReplaceTheNextOneToTheSameServer() {
