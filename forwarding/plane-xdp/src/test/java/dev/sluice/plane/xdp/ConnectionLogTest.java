@@ -251,10 +251,11 @@ class ConnectionLogTest {
           r.forward(ack.next(FIRST + 2, ack.acknowledges() + 1, Frame.ACK));
           assertLogged(r, first, null);
           r.pass(5);
-          Segment cookie = r.forward(r.syn(1000));
+          // With the old sequence number, the ACK would look like a late duplicate.
+          Segment cookie = r.forward(r.syn(1000).next(FIRST + 70_000, 0, Frame.SYN));
           assertThat(cookie.flags()).isEqualTo(Frame.SYN | Frame.ACK);
           assertThat(take(r.rig)).isEmpty();
-          Segment again = r.forward(ack(cookie));
+          Segment again = r.forward(ack.next(FIRST + 70_001, cookie.sequence() + 1, Frame.ACK));
           assertThat(again.flags()).isEqualTo(Frame.SYN);
           assertLogged(r, again, null);
         });
