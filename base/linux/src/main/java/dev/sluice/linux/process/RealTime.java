@@ -132,7 +132,7 @@ public final class RealTime {
     boolean done = false;
     try (var tasks = Files.newDirectoryStream(Path.of("/proc/self/task"))) {
       for (Path task : tasks) {
-        String name = Files.readString(task.resolve("comm")).strip();
+        String name = threadName(task);
         if (name.equals("VM Thread") || name.startsWith("GC Thread#")) {
           if (!roundRobin(Integer.parseInt(task.getFileName().toString()), priority)) {
             return false;
@@ -143,6 +143,15 @@ public final class RealTime {
       return done;
     } catch (IOException | SyscallException e) {
       return false;
+    }
+  }
+
+  /** Returns the name of a thread, or an empty string if it has ended since it was listed. */
+  static String threadName(Path task) {
+    try {
+      return Files.readString(task.resolve("comm")).strip();
+    } catch (IOException e) {
+      return "";
     }
   }
 

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
 class RealTimeTest {
@@ -28,19 +29,33 @@ class RealTimeTest {
     assertThat(nice()).isEqualTo(ours);
   }
 
-  /** Else VRRP's thread waits at each safepoint for one that waits for everybody's turn. */
+  /**
+   * Otherwise VRRP's thread waits at each safepoint for a thread that competes with every process.
+   * Other threads start and end meanwhile, as they do in a daemon that starts.
+   */
   @Test
-  void whatStopsAllThreadsRunsBeforeOrdinaryProcesses() throws Exception {
-    assumeTrue(RealTime.hastenPauses(1), "needs the right to real-time priorities: ./dev test");
-    String policy = "";
+  void theVmThreadGetsRealTimePriorityWhileOtherThreadsEnd() throws Exception {
+    var permitted = new FutureTask<>(() -> RealTime.roundRobin(1));
+    Thread _ = Thread.ofPlatform().start(permitted);
+    assumeTrue(permitted.get(), "needs the right to real-time priorities: ./dev test");
+
+    for (int round = 0; round < 200; round++) {
+      Thread shortLived = Thread.ofPlatform().start(() -> LockSupport.parkNanos(50_000));
+      assertThat(RealTime.hastenPauses(1)).isTrue();
+      shortLived.join();
+    }
+    assertThat(policyOfTheVmThread()).isEqualTo("2"); // SCHED_RR
+  }
+
+  private static String policyOfTheVmThread() throws IOException {
     try (var tasks = Files.newDirectoryStream(Path.of("/proc/self/task"))) {
       for (Path task : tasks) {
-        if (Files.readString(task.resolve("comm")).equals("VM Thread\n")) {
-          policy = stat(task)[POLICY];
+        if (RealTime.threadName(task).equals("VM Thread")) {
+          return stat(task)[POLICY];
         }
       }
     }
-    assertThat(policy).isEqualTo("2"); // SCHED_RR
+    throw new AssertionError("this process has no VM Thread");
   }
 
   /** The nice value of the calling thread: proc(5), field 19. */
