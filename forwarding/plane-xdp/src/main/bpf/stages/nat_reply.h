@@ -20,6 +20,16 @@
 #include "fragment.h"
 #include "redispatch_answer.h"
 
+/*
+ * With the SYN proxy, a client's SYN gets a cookie while its entry is in TIME_WAIT. A server's SYN-ACK then answers a
+ * SYN that passed before a peer reported the end. It must not reopen the entry: the client repeats its SYN, accepts
+ * the cookie, and would acknowledge a number that this server has never sent.
+ */
+static __always_inline int is_superseded_syn_ack(struct opening *o, __u32 meta, __u32 service)
+{
+	return o->event == EV_SYN && state_of(meta) == ST_TIME_WAIT && sends_cookies(service);
+}
+
 /* Does the client have an entry with this server, or await its answer? Sets the flow to the server's service. */
 __noinline int is_reply_of(struct opening *o, __u32 number, __u32 service)
 {
@@ -34,7 +44,7 @@ __noinline int is_reply_of(struct opening *o, __u32 number, __u32 service)
 	now = o->flow.now;
 	c = find_conn(MAIN, &o->flow, &meta);
 	if (c && (meta & REAL_MASK) == number && !is_expired(meta, now - READ(c->seen))) {
-		if (is_stale_end(o, c, meta))
+		if (is_stale_end(o, c, meta) || is_superseded_syn_ack(o, meta, service))
 			return 0;
 		follow(c, meta, o->event, now, has_states(o->protocol), SIDE_SERVER);
 		return 1;

@@ -973,6 +973,29 @@ class RecordsTest {
     });
   }
 
+  /** The server answers a SYN that has passed before the entry ended, as after a takeover. */
+  @ParameterizedTest
+  @EnumSource(names = {"NAT", "FULLNAT"})
+  void aServersLateSynAckDoesNotCompeteWithTheCookie(ForwardingMethod method) {
+    run(r -> {
+      Features proxied = Features.NONE.withSynProxy(SynProxy.ON);
+      r.apply(table("rr", Persistence.NONE, proxied, servers(method, ClientAddress.HIDDEN)));
+      long cookie = Segment.of(r.forward(r.master, r.request(1, SYN, 0))).sequence();
+      Segment call = Segment.of(r.forward(r.master, r.request(1, ACK, cookie + 1)));
+      byte[] _ = r.forward(r.master, call.answer(500, call.sequence() + 1, SYN | ACK));
+      close(r, r.master, call, cookie + 1);
+      r.master.plane.setClock(1000.3);
+
+      Segment again = r.request(1, SYN, 0).next(70_000, 0, SYN);
+      long next = Segment.of(r.forward(r.master, again)).sequence() + 1;
+      var _ = r.send(r.master, call.answer(9000, 70_001, SYN | ACK));
+
+      assertThat(states(r.master)).containsExactly("TIME_WAIT");
+      assertThat(Segment.of(r.forward(r.master, again.next(70_001, next, ACK))).flags())
+          .isEqualTo(SYN);
+    });
+  }
+
   /** Earlier releases send a handshake back, which may arrive between the next SYN and its ACK. */
   @Test
   void anEndedEntryKeepsAnOlderCopyOutUntilTheCookieIsAnswered() {
