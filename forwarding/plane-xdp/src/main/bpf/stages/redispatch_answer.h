@@ -157,6 +157,20 @@ static __always_inline int awaits_recovery(struct handshake *k, struct real *rea
 	return service && service->flags & SERVICE_MAY_RECOVER && k->progress.refusals == 1 && !is_paused_or_down(real);
 }
 
+/* A little less than the second after which a SYN is repeated. */
+#define MIN_REFUSAL_INTERVAL (config.settle * 9 / 5)
+
+/*
+ * Behind the SYN proxy, each of a client's window probes becomes a SYN, and Linux sends two of them within 0.75 s. If
+ * each refusal counted, the client would be reset before a check can pause the server. So the refusals of one server
+ * count only about once a second.
+ */
+static __always_inline int is_refusal_too_soon(struct handshake *k, __u32 number, __u32 now)
+{
+	return k->progress.kind == HANDSHAKE_PROXIED && k->refusers & tried_bit(k, number) &&
+	       (__s32)(now - k->progress.since) < (__s32)(k->progress.refusals * MIN_REFUSAL_INTERVAL);
+}
+
 /*
  * The entry's server refuses; 1: that is withheld. A client that may not leave it tries it again, until the check has
  * paused it.
@@ -172,6 +186,10 @@ static __always_inline int withholds_refusal(struct opening *o, struct handshake
 	if (k->progress.state == HANDSHAKE_ANSWERED) /* the client may yet get that SYN-ACK */
 		return 0;
 	if (!is_paused_or_down(real) || keeps_sessions(number)) {
+		if (is_refusal_too_soon(k, number, o->flow.now)) {
+			o->at_once = 0;
+			return 1;
+		}
 		k->progress.refusals++;
 		o->at_once &= may_leave(number);
 	}

@@ -807,6 +807,24 @@ class RedispatchTest {
         });
   }
 
+  /** Each window probe of the client becomes a SYN, much sooner than a client repeats its own. */
+  @Test
+  void theSynProxyWithholdsRefusalsFromAPersistentClientForTwoSeconds() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.persistent();
+          r.serveProxied(3);
+          Segment ack = ack(r.forward(r.syn(1000)));
+          for (double seconds : new double[] {0, 0.25, 0.5, 0.25, 0.7}) {
+            r.pass(seconds);
+            assertThat(r.send(refusal(r.forward(ack)))).isNull();
+          }
+          r.pass(0.3);
+          assertThat(r.send(refusal(r.forward(ack)))).isNotNull();
+        });
+  }
+
   @Test
   void theSynProxyMovesAPersistentClientOnlyFromAPausedServer() {
     with(
