@@ -29,7 +29,6 @@ class OutputTest {
           "announce-config",
           "kubernetes-config",
           "realserver",
-          "demo",
           "help",
           "top");
 

@@ -36,10 +36,10 @@ final class BothServeDemo {
 
   /** Runs the steps. */
   void run() {
-    output.step(lab, "Both machines serve, and see the client's address", this::bothServe);
+    output.step(lab, "Both proxies serve requests and see the client's address", this::bothServe);
     output.step(lab, "director1 is drained and shut down", this::takeOut);
-    output.step(lab, "director1 is started and brought back", this::bringBack);
-    probe.kill();
+    output.step(lab, "director1 is started and undrained", this::bringBack);
+    output.stopTraffic();
     downloads.kill();
   }
 
@@ -86,7 +86,7 @@ final class BothServeDemo {
   private void awaitBothProxies() {
     long since = System.nanoTime();
     output.watch(
-        "answers through both proxies",
+        "an answer from each proxy",
         () ->
             probe.samples(since).stream()
                 .map(Probe.Sample::detail)
@@ -100,8 +100,12 @@ final class BothServeDemo {
     List<Downloads.Download> failed = ended.stream().filter(Downloads.Download::failed).toList();
     String text = "%d of %d downloads failed".formatted(failed.size(), ended.size());
     if (!failed.isEmpty()) {
-      throw new LabException(text + ": " + failed);
+      throw new LabException(
+          text
+              + " ("
+              + Probe.countByCause(failed.stream().map(Downloads.Download::failure).toList())
+              + ")");
     }
-    return DemoOutput.noneFailed(probe.awaitOutcomes(DEADLINE)) + "; " + text;
+    return DemoOutput.noneFailed(output.outcomes()) + "; " + text;
   }
 }

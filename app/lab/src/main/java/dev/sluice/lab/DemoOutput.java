@@ -9,10 +9,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Prints a demo as it happens, and counts which of the promised steps worked. */
+/** Prints a demo as it happens, and records the result of each step. */
 final class DemoOutput {
   private static final Duration DEADLINE = Duration.ofMinutes(2);
   private static final long TICK_NANOS = 1_000_000_000L;
+  private static final int MAX_SUMMARY_LENGTH = 300;
   private static final String DIM = "\033[2m";
   private static final String BOLD = "\033[1m";
   private static final String GREEN = "\033[32m";
@@ -26,10 +27,41 @@ final class DemoOutput {
   private final boolean colour;
   private final long startNanos = System.nanoTime();
   private final List<Step> steps = new ArrayList<>();
+  private int stepCount;
   private @Nullable Probe traffic;
+  private @Nullable Director observed;
+  private @Nullable String plane;
+  private @Nullable String planeReason;
+  private @Nullable String error;
 
-  /** A promised step, whether it worked, and how. */
-  record Step(String title, boolean ok, String detail) {}
+  /** The requests of the current step; null until {@link #outcomes} has collected them. */
+  private @Nullable List<Probe.Sample> stepRequests;
+
+  /**
+   * The result of a step.
+   *
+   * @param cannotPass why the step cannot pass with this machine's data plane; null if it can
+   */
+  record Step(
+      int number,
+      String title,
+      boolean passed,
+      int requests,
+      int failedRequests,
+      String summary,
+      @Nullable String cannotPass) {}
+
+  /** A feature of the eBPF data plane that IPVS lacks: docs/concepts/ipvs.md. */
+  enum EbpfFeature {
+    REDISPATCH("IPVS has no redispatch, so requests fail until the health check notices"),
+    CONNECTION_SYNC("IPVS has no connection_sync, so the directors do not share connections");
+
+    private final String reason;
+
+    EbpfFeature(String reason) {
+      this.reason = reason;
+    }
+  }
 
   DemoOutput(PrintStream out, boolean colour) {
     this.out = out;
@@ -67,13 +99,71 @@ final class DemoOutput {
     say("  %5.1f s  %s".formatted((System.nanoTime() - startNanos) / 1e9, text));
   }
 
-  void failure(String text) {
+  /** Prints and records a failure that belongs to no step. */
+  void error(String message) {
+    error = shorten(message);
+    failure(error);
+  }
+
+  private void failure(String text) {
     say(paint(RED, "  failed   ") + text);
   }
 
-  /** Shows the client's answers once a second from now on, while the demo waits for something. */
+  /** Sets the number of steps that must pass. */
+  void expectSteps(int count) {
+    stepCount = count;
+  }
+
+  /** Sets the director whose data plane is reported. */
+  void observe(Director director) {
+    observed = director;
+  }
+
+  /** Whether the observed director forwards with IPVS. */
+  boolean usesIpvs() {
+    readPlane();
+    return "ipvs".equals(plane);
+  }
+
+  /** Fails at once with IPVS, where a wait for the connection sync could only time out. */
+  void requireConnectionSync() {
+    if (usesIpvs()) {
+      throw new LabException("this step and the following steps need the eBPF data plane");
+    }
+  }
+
+  private void readPlane() {
+    Json status = observed == null ? new Json(null) : observed.ask("status").get("plane");
+    String kind = status.get("kind").text();
+    // A daemon that was killed, or that is starting again, does not change the report.
+    if (!kind.isEmpty() && (plane == null || !kind.equals("none"))) {
+      plane = kind;
+      planeReason = status.get("reason").present() ? shorten(status.get("reason").text()) : null;
+    }
+  }
+
+  /** Counts this client's requests from now on, and shows them once a second during a wait. */
   void traffic(Probe probe) {
     traffic = probe;
+  }
+
+  /** Stops the client. */
+  void stopTraffic() {
+    if (traffic != null) {
+      traffic.kill();
+      traffic = null;
+    }
+  }
+
+  /**
+   * Waits for the client's pending requests, and returns the requests of the current step. Requests
+   * that begin after the first call in a step belong to the next step.
+   */
+  List<Probe.Sample> outcomes() {
+    if (stepRequests == null) {
+      stepRequests = traffic == null ? List.of() : traffic.awaitOutcomes(DEADLINE);
+    }
+    return stepRequests;
   }
 
   /** Waits for a condition while it shows the traffic; returns how long it took. */
@@ -108,57 +198,92 @@ final class DemoOutput {
   }
 
   /**
-   * Does one step: {@code act} returns what came of it, or fails with a {@link LabException}.
-   * Returns whether it worked.
+   * Runs one step, and returns whether it passed.
+   *
+   * @param action returns a summary of what happened, or throws a {@link LabException}
    */
-  boolean step(Lab lab, String title, Supplier<String> act) {
-    heading("%d. %s".formatted(steps.size() + 1, title));
+  boolean step(Lab lab, String title, Supplier<String> action) {
+    return step(lab, title, null, action);
+  }
+
+  /** Runs a step that cannot pass without a feature of the eBPF data plane. */
+  boolean step(Lab lab, String title, @Nullable EbpfFeature needed, Supplier<String> action) {
+    int number = steps.size() + 1;
+    heading("%d. %s".formatted(number, title));
+    stepRequests = null;
+    boolean passed = false;
+    String summary;
     try {
-      String detail = act.get();
-      steps.add(new Step(title, true, detail));
-      note(paint(GREEN, "ok: ") + detail);
-      return true;
+      summary = action.get();
+      passed = true;
+      note(paint(GREEN, "ok: ") + summary);
     } catch (LabException e) {
       if (lab.interrupted()) {
         throw e;
       }
-      steps.add(new Step(title, false, e.getMessage()));
-      failure(e.getMessage());
-      return false;
+      summary = shorten(e.getMessage());
+      failure(summary);
     }
+    boolean ipvs = usesIpvs();
+    String cannotPass = !passed && ipvs && needed != null ? needed.reason : null;
+    if (cannotPass != null) {
+      say("           This step cannot pass on this machine: " + cannotPass + ".");
+    }
+    Probe.Summary requests = Probe.summary(outcomes());
+    steps.add(
+        new Step(
+            number, title, passed, requests.requests(), requests.failed(), summary, cannotPass));
+    return passed;
   }
 
-  /**
-   * Prints the table of steps and returns the exit status: 0 when {@code promised} steps were done
-   * and all worked.
-   */
-  int summary(int promised) {
+  /** Prints the table of steps, and returns the exit status: 0 if all steps ran and passed. */
+  int summary() {
     heading("Summary");
     int width = steps.stream().mapToInt(step -> step.title().length()).max().orElse(0);
     for (Step step : steps) {
-      String mark = step.ok() ? paint(GREEN, "ok    ") : paint(RED, "FAILED");
-      say("  %s  %s  %s".formatted(mark, pad(step.title(), width), firstLine(step.detail())));
+      String mark = step.passed() ? paint(GREEN, "ok    ") : paint(RED, "FAILED");
+      say("  %s  %s  %s".formatted(mark, pad(step.title(), width), step.summary()));
     }
-    boolean all = steps.size() == promised && steps.stream().allMatch(Step::ok);
+    long passed = steps.stream().filter(Step::passed).count();
     say("");
+    if (passed == stepCount) {
+      say(
+          "All %d steps passed, in %.0f s."
+              .formatted(passed, (System.nanoTime() - startNanos) / 1e9));
+      return 0;
+    }
     say(
-        all
-            ? "All of it happened, in %.0f s.".formatted((System.nanoTime() - startNanos) / 1e9)
-            : "Not all of it happened: %d of %d steps."
-                .formatted(steps.stream().filter(Step::ok).count(), promised));
-    return all ? 0 : 1;
+        "Of %d steps, %d passed, %d failed and %d did not run."
+            .formatted(stepCount, passed, steps.size() - passed, stepCount - steps.size()));
+    for (Step step : steps) {
+      if (step.cannotPass() != null) {
+        say("Step %d cannot pass on this machine: %s.".formatted(step.number(), step.cannotPass()));
+      }
+    }
+    return 1;
+  }
+
+  /** Whether something failed that the limits of IPVS do not explain. */
+  boolean failedUnexpectedly() {
+    return error != null
+        || steps.stream().anyMatch(step -> !step.passed() && step.cannotPass() == null);
+  }
+
+  /** Returns all that was recorded. */
+  DemoReport report(String demo, boolean passed) {
+    return new DemoReport(demo, passed, plane, planeReason, stepCount, List.copyOf(steps), error);
   }
 
   /** Describes the requests of a step, which fails if one of them did. */
   static String noneFailed(List<Probe.Sample> samples) {
     List<String> failures = Probe.summary(samples).failures();
     if (!failures.isEmpty()) {
-      throw new LabException(requests(samples) + ": " + failures);
+      throw new LabException(requests(samples) + " (" + Probe.countByCause(failures) + ")");
     }
     return requests(samples);
   }
 
-  /** {@code 0 of 244 requests failed, 14 waited up to 1.0 s}. */
+  /** {@code 0 of 244 requests failed, 14 were delayed by up to 1.0 s}. */
   static String requests(List<Probe.Sample> samples) {
     LongSummaryStatistics waits =
         samples.stream()
@@ -169,7 +294,7 @@ final class DemoOutput {
     return "%d of %d requests failed".formatted(Probe.summary(samples).failed(), samples.size())
         + (waits.getCount() == 0
             ? ""
-            : ", %d waited up to %s"
+            : ", %d were delayed by up to %s"
                 .formatted(waits.getCount(), seconds(Duration.ofNanos(waits.getMax()))));
   }
 
@@ -181,8 +306,13 @@ final class DemoOutput {
     return text + " ".repeat(Math.max(0, width - text.length()));
   }
 
-  private static String firstLine(String text) {
-    return text.lines().findFirst().orElse("");
+  /** Returns the first line of a message, without the logs that the lab appends for tests. */
+  private static String shorten(String message) {
+    String line = message.lines().findFirst().orElse("").replaceFirst("; instead: ---- .*", "");
+    // The cut is at a space, so that no part of a name or address escapes the redaction.
+    return line.length() <= MAX_SUMMARY_LENGTH
+        ? line
+        : line.substring(0, line.lastIndexOf(' ', MAX_SUMMARY_LENGTH) + 1) + "...";
   }
 
   private String paint(String how, String text) {

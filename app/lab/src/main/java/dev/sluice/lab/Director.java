@@ -310,7 +310,7 @@ public final class Director {
 
   /** Waits until it {@link #isInStep}. */
   public void awaitInStep() {
-    host.lab().await(this + " to have the other's connections", this::isInStep);
+    host.lab().await(this + " to be in sync with its peer", this::isInStep);
   }
 
   /** Waits until another director is ready to take its addresses over. */
@@ -332,7 +332,7 @@ public final class Director {
 
   private Command.Result once(String... words) {
     if (!(program instanceof Program.Sluice sluice)) {
-      throw new LabException(host + " runs keepalived, which has no verbs");
+      throw new LabException(host + " runs keepalived, so it cannot run a command of sluice");
     }
     List<String> command = new ArrayList<>(List.of(sluice.launcher().toString()));
     command.addAll(List.of(words));

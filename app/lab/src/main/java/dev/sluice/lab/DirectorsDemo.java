@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import dev.sluice.lab.DemoOutput.EbpfFeature;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,11 +54,13 @@ final class DirectorsDemo {
     this.launcher = launcher;
     this.web = web;
     this.output = output;
-    output.say("sluice demo: a pair of directors on this machine, out of network namespaces");
+    output.expectSteps(STEPS);
+    output.say("sluice demo: a pair of directors on this machine, built from network namespaces");
     this.network = new DemoNetwork(lab);
     this.key = lab.folder("etc").resolve("sync.key");
     this.director1 = Director.sluice(network.director1, launcher, configuration(PLAIN));
     this.director2 = Director.sluice(network.director2, launcher, configuration(PLAIN));
+    output.observe(director1);
   }
 
   /** Builds the network and starts everything but the client. */
@@ -95,12 +98,11 @@ final class DirectorsDemo {
   /** Tells the way to the web page, and waits until somebody has opened it. */
   void awaitVisitor() {
     Relay relay = Relay.open(network.director2, PAGE_PORT);
-    lab.onClose("the way to the web page", relay::close);
+    lab.onClose("the relay to the dashboard", relay::close);
     String token = director2.verb("token", "make", "demo", "--admin").orThrow();
-    output.heading("The web page of director2:  http://127.0.0.1:%d/".formatted(relay.port()));
-    output.say(
-        "    token, for all that changes something:  " + token.lines().findFirst().orElse(""));
-    output.say("    The show begins when you open it.");
+    output.heading("The dashboard of director2:  http://127.0.0.1:%d/".formatted(relay.port()));
+    output.say("    Token for making changes:  " + token.lines().findFirst().orElse(""));
+    output.say("    The demo begins when you open the dashboard.");
     try {
       relay.awaitUse();
     } catch (InterruptedException e) {
@@ -112,33 +114,39 @@ final class DirectorsDemo {
   int run() {
     if (!output.step(
         lab, "Election: one MASTER, one BACKUP, three healthy servers", this::election)) {
-      output.say(lab.logs(20));
-      return output.summary(STEPS);
+      return output.summary();
     }
     Probe probe =
         Probe.start(
             network.client, new Probe.Plan(VIP, 80, "/", INTERVAL_MILLIS, TIMEOUT_MILLIS, 0));
     output.traffic(probe);
     output.step(
-        lab, "Distribution by weight 3:2:1, replies straight to the client", () -> traffic(probe));
-    output.step(lab, "web02 is killed: paused, checked, taken out", () -> webDies(probe));
-    output.step(lab, "web02 is back", () -> webReturns(probe));
+        lab,
+        "Distribution by weight 3:2:1, with direct replies to the client",
+        () -> traffic(probe));
+    output.step(
+        lab,
+        "web02 is killed and taken out of service",
+        EbpfFeature.REDISPATCH,
+        () -> webDies(probe));
+    output.step(lab, "web02 is started again", () -> webReturns(probe));
     LastingConnection download = LastingConnection.open(network.client, VIP, 80);
     download.awaitMore(DEADLINE);
     output.step(lab, "The master's daemon is killed (SIGKILL)", () -> masterDies(probe));
-    output.step(lab, "The master is back: preemption", () -> masterReturns(probe));
+    output.step(lab, "The master is started again and preempts", () -> masterReturns(probe));
     output.step(lab, "The master's cable is pulled", () -> cablePulled(probe));
-    output.step(lab, "The cable is back: preemption", () -> cableBack(probe));
-    output.step(lab, "A download from before all this goes on", () -> goesOn(download));
+    output.step(lab, "The cable is plugged in and the master preempts", () -> cableBack(probe));
+    output.step(
+        lab,
+        "A download has survived all four failovers",
+        EbpfFeature.CONNECTION_SYNC,
+        () -> goesOn(download));
     download.close();
     Probe.Summary all = probe.summary(Long.MIN_VALUE);
-    int status = output.summary(STEPS);
+    int status = output.summary();
     output.say(
         "The client sent %d requests, %d of them failed; its longest wait between two answers was %s."
             .formatted(all.requests(), all.failed(), DemoOutput.seconds(all.longestGap())));
-    if (status != 0) {
-      output.say(lab.logs(20));
-    }
     return status;
   }
 
@@ -165,7 +173,17 @@ final class DirectorsDemo {
             .map(each -> "%s %s".formatted(each.get("name").text(), each.get("hook").text()))
             .reduce((a, b) -> a + ", " + b)
             .orElse("none");
-    output.note("director1 forwards by plane %s (%s)".formatted(plane.get("kind").text(), hooks));
+    if (output.usesIpvs()) {
+      output.say(
+          """
+          This machine forwards with IPVS, which has neither redispatch nor connection_sync.
+          Steps 3 and 9 cannot pass. In steps 5 to 8, a request can fail if it is in progress
+          when the VIP moves.
+          """
+              .indent(11));
+    } else {
+      output.note("director1 forwards with eBPF (%s)".formatted(hooks));
+    }
     return "director1 is MASTER %s after the start".formatted(DemoOutput.seconds(took));
   }
 
@@ -198,9 +216,7 @@ final class DirectorsDemo {
               .formatted(row.getKey(), row.getValue()[0] / 1000, row.getValue()[1] / 1000));
     }
     output.say("");
-    demand(
-        summary.failed() == 0,
-        () -> "%d requests failed: %s".formatted(summary.failed(), summary.failures()));
+    String _ = DemoOutput.noneFailed(output.outcomes());
     int weights = WEIGHTS.stream().mapToInt(Integer::intValue).sum();
     for (int i = 0; i < WEIGHTS.size(); i++) {
       String name = network.webs.get(i).name();
@@ -209,7 +225,7 @@ final class DirectorsDemo {
       demand(
           Math.abs(share - due) <= SHARE_TOLERANCE_PERCENT,
           () ->
-              "%s answered %.1f %% of the requests, its weight is due %.1f %%"
+              "%s answered %.1f %% of the requests, but its weight calls for %.1f %%"
                   .formatted(name, share, due));
     }
     for (Probe.Sample sample : probe.samples(start)) {
@@ -225,7 +241,7 @@ final class DirectorsDemo {
             "replies went through the director: it received %d and sent %d bytes, the client received %d"
                 .formatted(
                     directorMoved.rxBytes(), directorMoved.txBytes(), clientMoved.rxBytes()));
-    return "%s of %d; the director sent on %d kB, the client received %d kB straight from the servers"
+    return "%s of %d; the director forwarded %d kB, the client received %d kB directly from the servers"
         .formatted(
             DemoNetwork.shares(summary),
             summary.requests(),
@@ -246,7 +262,7 @@ final class DirectorsDemo {
     long out = System.nanoTime();
     probe.awaitAnswers(100, DEADLINE);
     Probe.Summary after = probe.summary(out + Duration.ofMillis(200).toNanos());
-    List<Probe.Sample> outcomes = new ArrayList<>(probe.awaitOutcomes(DEADLINE));
+    List<Probe.Sample> outcomes = new ArrayList<>(output.outcomes());
     // No load balancer can save a request that the server had accepted.
     long inside = outcomes.stream().filter(one -> one.diedWithServer(start, dead)).count();
     outcomes.removeIf(one -> one.diedWithServer(start, dead));
@@ -254,11 +270,13 @@ final class DirectorsDemo {
     demand(
         !after.perServer().containsKey("web02"),
         () -> "web02 answered although it is dead: %s".formatted(after.perServer()));
-    return "down after %s; %s%s; now %s"
+    return "down after %s; %s%s; answers since then: %s"
         .formatted(
             DemoOutput.seconds(took),
             requests,
-            inside == 0 ? "" : ", and %d more died inside web02".formatted(inside),
+            inside == 0
+                ? ""
+                : ", and web02 had already accepted %d more, which died with it".formatted(inside),
             DemoNetwork.shares(after));
   }
 
@@ -270,7 +288,7 @@ final class DirectorsDemo {
         output.watch(
             "web02 to answer requests again",
             () -> probe.summary(start).perServer().containsKey("web02"));
-    return outcome("back after " + DemoOutput.seconds(took), probe);
+    return outcome("back after " + DemoOutput.seconds(took));
   }
 
   private String masterDies(Probe probe) {
@@ -280,7 +298,7 @@ final class DirectorsDemo {
     byAdverts = took;
     output.note("director2 has the VIP");
     probe.awaitAnswers(50, DEADLINE);
-    return outcome("director2 took over after " + DemoOutput.seconds(took), probe);
+    return outcome("director2 took over after " + DemoOutput.seconds(took));
   }
 
   private String masterReturns(Probe probe) {
@@ -288,7 +306,7 @@ final class DirectorsDemo {
     output.note("director1's daemon is started again");
     Duration took = awaitDirector1Master();
     probe.awaitAnswers(50, DEADLINE);
-    return outcome("director1 took the VIP back after " + DemoOutput.seconds(took), probe);
+    return outcome("director1 took the VIP back after " + DemoOutput.seconds(took));
   }
 
   private String cablePulled(Probe probe) {
@@ -297,17 +315,17 @@ final class DirectorsDemo {
     director1.reload();
     director2.reload();
     output.watch(
-        "the directors to watch each other by BFD", () -> watched(director1) && watched(director2));
-    output.note("both were reloaded with 'fast_failover on', and watch each other by BFD");
+        "the directors to monitor each other with BFD",
+        () -> watched(director1) && watched(director2));
+    output.note("both were reloaded with 'fast_failover on', and monitor each other with BFD");
     network.segment.cut(network.director1);
     output.note("director1's cable is pulled: as if the machine died");
     Duration took = output.watch("director2 to take the VIP over", () -> director2.holds(VIP));
     output.note("director2 has the VIP");
     probe.awaitAnswers(50, DEADLINE);
     return outcome(
-        "director2 took over after %s; by adverts alone, after the kill, it took %s"
-            .formatted(DemoOutput.seconds(took), DemoOutput.seconds(byAdverts)),
-        probe);
+        "director2 took over after %s with BFD, compared with %s without BFD in step 5"
+            .formatted(DemoOutput.seconds(took), DemoOutput.seconds(byAdverts)));
   }
 
   private static boolean watched(Director director) {
@@ -319,25 +337,25 @@ final class DirectorsDemo {
     network.segment.mend(network.director1);
     Duration took = awaitDirector1Master();
     probe.awaitAnswers(50, DEADLINE);
-    return outcome("director1 took the VIP back after " + DemoOutput.seconds(took), probe);
+    return outcome("director1 took the VIP back after " + DemoOutput.seconds(took));
   }
 
-  private static String goesOn(LastingConnection download) {
+  private String goesOn(LastingConnection download) {
     download.awaitMore(DEADLINE);
-    return "%d lines so far, by whichever director had the VIP".formatted(download.lines());
+    return outcome("the download has received %d lines and continues".formatted(download.lines()));
   }
 
   private Duration awaitDirector1Master() {
     Duration took =
         output.watch(
-            "director1 to be MASTER again and director2 to let the VIP go",
+            "director1 to be MASTER again and director2 to release the VIP",
             () -> director1.isMaster("web", VIP) && !director2.holds(VIP));
     output.note("director1 has the VIP, director2 is BACKUP");
     return took;
   }
 
-  private static String outcome(String what, Probe probe) {
-    return what + "; " + DemoOutput.noneFailed(probe.awaitOutcomes(DEADLINE));
+  private String outcome(String what) {
+    return what + "; " + DemoOutput.noneFailed(output.outcomes());
   }
 
   private static void demand(boolean holds, Supplier<String> otherwise) {
@@ -350,8 +368,8 @@ final class DirectorsDemo {
     var reals = new StringBuilder();
     for (int i = 0; i < WEIGHTS.size(); i++) {
       reals.append(
-          "    real_server %s 80 { weight %d }\n"
-              .formatted(DemoNetwork.WEBS.get(i), WEIGHTS.get(i)));
+          "    real_server %s 80 {\n        name %s\n        weight %d\n    }\n"
+              .formatted(DemoNetwork.WEBS.get(i), network.webs.get(i).name(), WEIGHTS.get(i)));
     }
     return """
     cluster {

@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import dev.sluice.lab.DemoOutput.EbpfFeature;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,9 +29,10 @@ public final class KubernetesDemo {
   KubernetesDemo(Lab lab, Path launcher, DemoOutput output) {
     this.lab = lab;
     this.output = output;
+    output.expectSteps(STEPS);
     output.say(
         """
-        sluice demo: a Kubernetes cluster on this machine, out of network namespaces
+        sluice demo: a Kubernetes cluster on this machine, built from network namespaces
 
            client .9   control plane .5
               |           |
@@ -43,6 +45,7 @@ public final class KubernetesDemo {
     List<Director> pair = cluster.pair(block);
     master = pair.getFirst().start();
     backup = pair.getLast().start();
+    output.observe(backup);
     output.say("\nThe directors have a VRRP instance 'cluster', connection_sync, and:\n");
     output.say(("kubernetes {\n" + ("carried_by cluster\n" + block).indent(4) + "}").indent(4));
     pods.add(cluster.pod("old1", 1, "web"));
@@ -56,20 +59,23 @@ public final class KubernetesDemo {
 
   /** Runs the whole show, and returns the exit status. */
   int run() {
-    if (!output.step(lab, "A Service of type LoadBalancer is created", this::create)) {
-      output.say(lab.logs(20));
-      return output.summary(STEPS);
+    if (!output.step(
+        lab,
+        "A Service of type LoadBalancer is created",
+        EbpfFeature.CONNECTION_SYNC,
+        this::create)) {
+      return output.summary();
     }
     Probe probe =
         Probe.start(
             cluster.client(), new Probe.Plan(address, 80, "/", INTERVAL_MILLIS, TIMEOUT_MILLIS, 0));
     output.traffic(probe);
     probe.awaitAnswers(20, DEADLINE);
-    output.step(lab, "Its pods are rolled", () -> roll(probe));
+    output.step(lab, "Its pods are replaced in a rolling update", () -> roll(probe));
     output.step(lab, "The master dies", () -> killMaster(probe));
     output.step(lab, "The API server is stopped", () -> stopApiServer(probe));
     Probe.Summary all = probe.summary(Long.MIN_VALUE);
-    int status = output.summary(STEPS);
+    int status = output.summary();
     output.say(
         "The client sent %d requests, %d of them failed; its longest wait between two answers was %s."
             .formatted(all.requests(), all.failed(), DemoOutput.seconds(all.longestGap())));
@@ -78,12 +84,13 @@ public final class KubernetesDemo {
 
   private String create() {
     output.watch(
-        "both directors to follow the cluster",
+        "both directors to connect to the API server",
         () ->
             master.isMaster("cluster", KubernetesCluster.VIP)
-                && backup.isInStep()
+                && (backup.isInStep() || output.usesIpvs())
                 && isConnected(master)
                 && isConnected(backup));
+    output.requireConnectionSync();
     long start = System.nanoTime();
     cluster.service("web", "web", "", ",'externalTrafficPolicy':'Local'");
     address = cluster.awaitAddress("web");
@@ -158,7 +165,7 @@ public final class KubernetesDemo {
 
   private String stopApiServer(Probe probe) {
     cluster.stopApiServer();
-    output.watch("director2 to miss the API server", () -> !isConnected(backup));
+    output.watch("director2 to notice that the API server is down", () -> !isConnected(backup));
     backup.ask("status").get("problems").items().stream()
         .filter(problem -> problem.get("code").text().equals("kubernetes_unreachable"))
         .forEach(problem -> output.note("director2: " + problem.get("summary").text()));
@@ -170,7 +177,7 @@ public final class KubernetesDemo {
     long end = System.nanoTime();
     output.watch(
         "the last requests", () -> !probe.samples(end + TIMEOUT_MILLIS * 1_000_000L).isEmpty());
-    return DemoOutput.noneFailed(probe.awaitOutcomes(DEADLINE));
+    return DemoOutput.noneFailed(output.outcomes());
   }
 
   private static void demand(boolean holds, String otherwise) {

@@ -135,6 +135,19 @@ public final class Lab implements AutoCloseable {
       processes.forEach(process -> all.put(process, process::log));
       threads.forEach(some -> all.put(some, some::log));
     }
+    return tails(all, lines);
+  }
+
+  /** The same as {@link #logs} without the clients and servers, which log every request. */
+  String processLogs(int lines) {
+    Map<Object, Supplier<String>> all = new LinkedHashMap<>();
+    synchronized (this) {
+      processes.forEach(process -> all.put(process, process::log));
+    }
+    return tails(all, lines);
+  }
+
+  private static String tails(Map<Object, Supplier<String>> all, int lines) {
     var text = new StringBuilder();
     all.forEach((writer, written) -> {
       List<String> log = written.get().lines().toList();

@@ -100,12 +100,12 @@ final class LastingConnection implements AutoCloseable {
 
   private void awaitLines(int moreThan, Duration patience) {
     Await.until(
-        "the download to go on",
+        "more data of the download",
         patience,
         () -> {
           if (!end.isEmpty()) {
             throw new LabException(
-                "the download broke off after %d lines: %s".formatted(lines(), end));
+                "the download was interrupted after %d lines: %s".formatted(lines(), end));
           }
           return lines.get() > moreThan;
         });

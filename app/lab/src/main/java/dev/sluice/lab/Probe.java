@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,7 +81,28 @@ public final class Probe {
       int failed,
       Map<String, Integer> perServer,
       Duration longestGap,
-      List<String> failures) {}
+      List<String> failures) {
+    @Override
+    public String toString() {
+      return "%d of %d requests failed%s; answers by server: %s; longest gap: %d ms"
+          .formatted(
+              failed,
+              requests,
+              failed == 0 ? "" : " (" + countByCause(failures) + ")",
+              perServer,
+              longestGap.toMillis());
+    }
+  }
+
+  /** Summarizes failures as in {@code 12 x timeout: Read timed out, 1 x Connection reset}. */
+  static String countByCause(List<String> failures) {
+    var counts = new TreeMap<String, Integer>();
+    failures.forEach(cause -> counts.merge(cause, 1, Integer::sum));
+    return counts.entrySet().stream()
+        .sorted(Map.Entry.<String, Integer>comparingByValue().reversed())
+        .map(entry -> entry.getValue() + " x " + entry.getKey())
+        .collect(Collectors.joining(", "));
+  }
 
   /** Starts one on {@code host}. */
   public static Probe start(Host host, Plan plan) {
@@ -150,7 +172,11 @@ public final class Probe {
    */
   public List<Sample> awaitOutcomes(Duration deadline) {
     long limit = begun();
-    Await.until("the requests under way", deadline, () -> hasFinished(limit), threads::log);
+    Await.until(
+        "the pending requests",
+        deadline,
+        () -> hasFinished(limit),
+        () -> summary(Long.MIN_VALUE).toString());
     synchronized (this) {
       List<Sample> news = List.copyOf(samples.subList(returned, samples.size()));
       returned = samples.size();

@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import dev.sluice.lab.DemoOutput.EbpfFeature;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,9 +18,9 @@ final class ProxyDemo {
   private static final int STEPS = 7 + BothServeDemo.STEPS;
 
   /** Between two requests of the client, and until it gives one up. */
-  private static final int PACE_MILLIS = 20;
+  private static final int INTERVAL_MILLIS = 20;
 
-  private static final int PATIENCE_MILLIS = 2_000;
+  private static final int TIMEOUT_MILLIS = 2_000;
   private static final Duration DEADLINE = Duration.ofMinutes(2);
 
   private final Lab lab;
@@ -32,10 +33,13 @@ final class ProxyDemo {
   ProxyDemo(Lab lab, Path launcher, DemoOutput output) {
     this.lab = lab;
     this.output = output;
-    output.say("sluice demo nginx: a VIP in front of two nginx proxies, out of network namespaces");
+    output.expectSteps(STEPS);
+    output.say(
+        "sluice demo nginx: a VIP in front of two nginx proxies, built from network namespaces");
     this.network = new DemoNetwork(lab);
     this.director1 = Director.sluice(network.director1, launcher, "");
     this.director2 = Director.sluice(network.director2, launcher, "");
+    output.observe(director2);
   }
 
   /** Builds the network and starts everything but the client. */
@@ -52,8 +56,8 @@ final class ProxyDemo {
                nginx           nginx
                    '-- VIP .222 ---'
 
-        There are two ways (docs/how-to/proxies.md). The first is a floating IP, which follows
-        a living nginx. This command writes the file of both directors:
+        There are two ways (docs/how-to/proxies.md). The first is a floating IP, which stays
+        with a working nginx. This command writes the file of both directors:
         """);
     network.webs.forEach(web -> WebServer.start(web, 80, 0));
     proxies.add(proxy(network.director1));
@@ -95,11 +99,11 @@ final class ProxyDemo {
   int run() {
     build();
     if (!output.step(lab, "Election: the VIP is on director1", this::election)) {
-      output.say(lab.logs(20));
-      return output.summary(STEPS);
+      return output.summary();
     }
     Probe probe =
-        Probe.start(network.client, new Probe.Plan(VIP, 80, "/", PACE_MILLIS, PATIENCE_MILLIS, 0));
+        Probe.start(
+            network.client, new Probe.Plan(VIP, 80, "/", INTERVAL_MILLIS, TIMEOUT_MILLIS, 0));
     output.traffic(probe);
     output.step(lab, "Requests through director1's nginx to web01-03", () -> proxied(probe));
     output.step(lab, "nginx dies on director1: the VIP moves", () -> nginxDies(probe));
@@ -107,23 +111,24 @@ final class ProxyDemo {
     output.step(lab, "nginx hangs on director2: the VIP moves", () -> nginxHangs(probe));
     Probe.Summary all = probe.summary(Long.MIN_VALUE);
     output.step(lab, "nginx is down on both: the VIP stays", this::bothDown);
-    probe.kill();
-    if (output.step(lab, "The second way: the directors are also the servers", this::bothServe)) {
+    output.stopTraffic();
+    if (output.step(
+        lab,
+        "The second way: the directors are also the servers",
+        EbpfFeature.CONNECTION_SYNC,
+        this::bothServe)) {
       new BothServeDemo(lab, output, network.client, director1, proxies.getFirst()).run();
     }
-    int status = output.summary(STEPS);
+    int status = output.summary();
     output.say(
         "With the floating IP, until nginx was down on both, the client sent %d requests, and %d failed; its longest wait between two answers was %s."
             .formatted(all.requests(), all.failed(), DemoOutput.seconds(all.longestGap())));
-    if (status != 0) {
-      output.say(lab.logs(20));
-    }
     return status;
   }
 
   private String election() {
     director2.awaitBackupOf("web", DemoNetwork.DIRECTOR1);
-    director2.awaitInStep();
+    lab.await("director2 to be in sync", () -> director2.isInStep() || output.usesIpvs());
     return "director1 is MASTER, director2 is BACKUP";
   }
 
@@ -149,7 +154,7 @@ final class ProxyDemo {
   private String nginxHangs(Probe probe) {
     long start = System.nanoTime();
     proxies.getLast().process().freeze();
-    output.note("director2's nginx is stopped (SIGSTOP): it is there, and answers nobody");
+    output.note("director2's nginx is stopped (SIGSTOP): the process exists, but does not answer");
     return moved(probe, start, director2, director1, DemoNetwork.DIRECTOR1);
   }
 
@@ -159,26 +164,17 @@ final class ProxyDemo {
     Duration took = Duration.ofNanos(System.nanoTime() - start);
     output.note(name + " has the VIP");
     awaitThrough(probe, address, start, 50);
-    long end = System.nanoTime();
-    // The client learns of unanswered requests only when they time out.
-    awaitThrough(probe, address, end, PATIENCE_MILLIS / PACE_MILLIS + 10);
-    List<Probe.Sample> asked =
-        probe.samples(start).stream().filter(each -> each.startNanos() < end).toList();
-    return "the VIP moved after %.2f s; %d of %d requests failed"
-        .formatted(
-            took.toMillis() / 1e3, asked.stream().filter(s -> !s.ok()).count(), asked.size());
+    return "the VIP moved after %.2f s; %s"
+        .formatted(took.toMillis() / 1e3, DemoOutput.requests(output.outcomes()));
   }
 
   private String nginxReturns(Probe probe) {
-    long start = System.nanoTime();
     proxies.getFirst().restart();
     output.note("director1's nginx is started again");
     showStatus(director1, "up here");
     // Longer than a preemption would take.
     awaitThrough(probe, DemoNetwork.DIRECTOR2, System.nanoTime(), 100);
-    Probe.Summary since = probe.summary(start);
-    return "director2 keeps the VIP and its connections; %d of %d requests failed"
-        .formatted(since.failed(), since.requests());
+    return "director2 keeps the VIP and its connections; " + DemoOutput.requests(output.outcomes());
   }
 
   private String bothDown() {
@@ -202,6 +198,7 @@ final class ProxyDemo {
     directors.forEach(Director::start);
     director1.awaitMaster("web", VIP);
     director2.awaitBackupOf("web", DemoNetwork.DIRECTOR1);
+    output.requireConnectionSync();
     director1.awaitSuccessor();
     return "director1 is MASTER, and forwards to both nginx";
   }

@@ -2,6 +2,7 @@ package dev.sluice.lab;
 
 import static dev.sluice.lab.Fabric.VIP;
 
+import dev.sluice.lab.DemoOutput.EbpfFeature;
 import dev.sluice.lab.TwoSites.Place;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,7 +36,8 @@ final class SitesDemo {
   SitesDemo(Lab lab, Path launcher, DemoOutput output) {
     this.lab = lab;
     this.output = output;
-    output.say("sluice demo: two sites on this machine, out of network namespaces");
+    output.expectSteps(STEPS);
+    output.say("sluice demo: two sites on this machine, built from network namespaces");
     this.sites = new TwoSites(lab, launcher, BFD_MILLIS);
     this.north = sites.north();
   }
@@ -63,14 +65,15 @@ final class SitesDemo {
       hosts.addAll(place.servers());
     }
     directors.addAll(sites.start(TwoSites.ANYCAST));
+    output.observe(directors.getLast());
     return hosts;
   }
 
   /** Plays it, and returns the exit status. */
   int run() {
-    if (!output.step(lab, "Four directors announce the address", this::begin)) {
-      output.say(lab.logs(20));
-      return output.summary(STEPS);
+    if (!output.step(
+        lab, "Four directors announce the address", EbpfFeature.CONNECTION_SYNC, this::begin)) {
+      return output.summary();
     }
     Probe probe =
         Probe.start(
@@ -78,29 +81,26 @@ final class SitesDemo {
     output.say(
         """
 
-        The client begins a request every %d ms, and gives up after %d s without a word. Where a
-        packet is lost for less than that, TCP sends it again: the request waits, and does not fail.
+        The client begins a request every %d ms, with a timeout of %d s. If packets are lost for a
+        shorter time, TCP retransmits them: the request is delayed, but it does not fail.
         """
             .formatted(INTERVAL_MILLIS, TIMEOUT_MILLIS / 1_000)
             .stripTrailing());
     output.traffic(probe);
     probe.awaitAnswers(50, DEADLINE);
     output.step(lab, "A director loses power", () -> directorDies(probe));
-    output.step(lab, "It is back", () -> directorReturns(probe));
+    output.step(lab, "The director returns", () -> directorReturns(probe));
     output.step(
         lab, "sluice drain site north", () -> order(probe, "drain", List.of(sites.south())));
     output.step(lab, "sluice undrain site north", () -> order(probe, "undrain", sites.both()));
-    output.step(lab, "North goes dark", () -> goesDark(probe));
-    output.step(lab, "North has power again", () -> returns(probe));
-    int status = output.summary(STEPS);
-    if (status != 0) {
-      output.say(lab.logs(20));
-    }
-    return status;
+    output.step(lab, "Site north loses power", () -> goesDark(probe));
+    output.step(lab, "Site north has power again", () -> returns(probe));
+    return output.summary();
   }
 
   private String begin() {
     Duration _ = output.watch("the routers to use all directors", sites::allCarry);
+    output.requireConnectionSync();
     awaitInStep();
     output.note("sluice status on n1:");
     output.say("");
@@ -117,45 +117,49 @@ final class SitesDemo {
   private void awaitInStep() {
     for (Director one : directors) {
       Duration _ =
-          output.watch(
-              one + " to know all connections", () -> TwoSites.inStep(one, directors.size() - 1));
+          output.watch(one + " to be in sync", () -> TwoSites.inStep(one, directors.size() - 1));
     }
   }
 
   private String directorDies(Probe probe) {
     long start = System.nanoTime();
     north.segment().isolate(north.directors().getFirst());
-    output.note("n1 is silent; no link goes down");
+    output.note("n1 no longer sends or receives packets, but its link stays up");
     String took =
         until(
             "north's router to notice",
             start,
             () -> TwoSites.nextHops(north.router()).equals(List.of(north.address(12))));
-    return "out of the route " + took + " after it fell silent" + cost(probe);
+    return "the router removed n1 from its route after " + took + cost(probe);
   }
 
   private String directorReturns(Probe probe) {
     long start = System.nanoTime();
     north.segment().readmit(north.directors().getFirst());
-    output.note("n1 is heard again; it need not boot, as sluice and BIRD ran on");
+    output.note("n1 is reachable again; its sluice and BIRD have kept running");
     String took = until("the routers to use all directors", start, sites::allCarry);
     awaitInStep();
-    return "in the route " + took + " after it was heard again" + cost(probe);
+    return "the router added n1 to its route after " + took + cost(probe);
   }
 
   private String order(Probe probe, String verb, List<Place> carrying) {
     long start = System.nanoTime();
     output.say(directors.getFirst().verb(verb, "site", north.name()).orThrow().indent(11));
-    String took = until("the edge to follow", start, () -> sites.carrying().equals(carrying));
-    return "the edge has followed " + took + " after the command began" + cost(probe);
+    String took =
+        until(
+            "the edge router to change its route", start, () -> sites.carrying().equals(carrying));
+    return "the edge router changed its route after " + took + cost(probe);
   }
 
   private String goesDark(Probe probe) {
     long dark = sites.powerOff(north);
     long isolated = System.nanoTime();
-    output.note("north's router, directors and servers are silent");
+    output.note("north's router, directors and servers no longer send or receive packets");
     String took =
-        until("the edge to notice", dark, () -> sites.carrying().equals(List.of(sites.south())));
+        until(
+            "the edge router to notice",
+            dark,
+            () -> sites.carrying().equals(List.of(sites.south())));
     List<LastingConnection> lost = fromNorth();
     lost.forEach(LastingConnection::close);
     downloads.removeAll(lost);
@@ -164,11 +168,10 @@ final class SitesDemo {
     String _ =
         DemoOutput.noneFailed(
             outcomes.stream().filter(one -> one.startNanos() - isolated > 0).toList());
-    return "all go south "
+    return "all clients were routed to site south after "
         + took
-        + " after north fell silent"
         + describe(DemoOutput.requests(outcomes))
-        + ": those of north's servers";
+        + ", all of them from north's servers";
   }
 
   private String returns(Probe probe) {
@@ -177,7 +180,7 @@ final class SitesDemo {
     output.note("n1 and n2 start BIRD and sluice");
     String took = until("the routers to use all directors", start, sites::allCarry);
     awaitInStep();
-    return "in the route " + took + " after the start" + cost(probe);
+    return "the routers used site north again after " + took + cost(probe);
   }
 
   private List<LastingConnection> fromNorth() {
@@ -198,7 +201,7 @@ final class SitesDemo {
   private List<Probe.Sample> outcomes(Probe probe) {
     LastingConnection.awaitMore(downloads, DEADLINE);
     probe.awaitAnswers(50, DEADLINE);
-    return probe.awaitOutcomes(DEADLINE);
+    return output.outcomes();
   }
 
   private String describe(String requests) {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** The demo does what it promises: exit status 0 only if all of it happened. */
+/** The demo does what it promises: the exit status is 0 only if all steps passed. */
 @Isolated("its client gives up after two seconds")
 class DemoTest {
   private final ByteArrayOutputStream shown = new ByteArrayOutputStream();
@@ -20,7 +20,7 @@ class DemoTest {
 
   @Test
   void anUnknownWordIsAUsageError() {
-    assertThat(Demo.run(out, out, Path.of("sluice"), List.of("circus"))).isEqualTo(2);
+    assertThat(Demo.run(out, out, Path.of("sluice"), "1.0", List.of("circus"))).isEqualTo(2);
     assertThat(shown.toString(StandardCharsets.UTF_8)).contains("'circus'", "usage: sluice demo");
   }
 
@@ -30,8 +30,18 @@ class DemoTest {
   void directors() {
     Requirements.root();
     Requirements.tool("nft", "nftables");
-    int status = Demo.run(out, out, Requirements.launcher(), List.of());
-    assertThat(status).as(shown.toString(StandardCharsets.UTF_8)).isZero();
+    var printed = new ByteArrayOutputStream();
+    var json = new PrintStream(printed, true, StandardCharsets.UTF_8);
+    int status = Demo.run(json, out, Requirements.launcher(), "1.0", List.of("--json"));
+    String show = shown.toString(StandardCharsets.UTF_8);
+    assertThat(status).as(show).isZero();
+    assertThat(show).containsPattern("web01.*172.29.88.11|172.29.88.11.*web01");
+    assertThat(printed.toString(StandardCharsets.UTF_8)).hasLineCount(1);
+    Json report = Json.parse(printed.toString(StandardCharsets.UTF_8));
+    assertThat(report.get("passed").text()).isEqualTo("true");
+    assertThat(report.get("plane").text()).isEqualTo("xdp");
+    assertThat(report.get("steps").items()).hasSize(9);
+    assertThat(report.get("steps").items().get(1).get("requests").number()).isGreaterThan(299);
   }
 
   @Test
@@ -41,7 +51,7 @@ class DemoTest {
   void proxies() {
     Requirements.root();
     Requirements.nginx();
-    int status = Demo.run(out, out, Requirements.launcher(), List.of("nginx"));
+    int status = Demo.run(out, out, Requirements.launcher(), "1.0", List.of("nginx"));
     assertThat(status).as(shown.toString(StandardCharsets.UTF_8)).isZero();
   }
 
@@ -52,7 +62,7 @@ class DemoTest {
   void sites() {
     Requirements.root();
     Requirements.tool("bird", "bird2");
-    int status = Demo.run(out, out, Requirements.launcher(), List.of("sites"));
+    int status = Demo.run(out, out, Requirements.launcher(), "1.0", List.of("sites"));
     String show = shown.toString(StandardCharsets.UTF_8);
     assertThat(status).as(show).isZero();
     assertThat(show).containsPattern("ok +sluice drain site north .* 0 of 40 downloads lost");
@@ -67,7 +77,7 @@ class DemoTest {
     Path launcher = Requirements.launcher();
     Assumptions.assumeTrue(
         KubernetesCluster.programs(launcher).isPresent(), KubernetesCluster.MISSING);
-    int status = Demo.run(out, out, launcher, List.of("kubernetes"));
+    int status = Demo.run(out, out, launcher, "1.0", List.of("kubernetes"));
     assertThat(status).as(shown.toString(StandardCharsets.UTF_8)).isZero();
   }
 }

@@ -1,6 +1,8 @@
 package dev.sluice.cli.run;
 
+import dev.sluice.cli.command.BuildVersion;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.lab.Demo;
 import java.nio.file.Path;
@@ -21,7 +23,8 @@ public final class DemoVerb implements Verb {
                 + " and real packets:"
                 + " two directors share a VIP and balance over three web servers; a web server dies, the"
                 + " master dies, both"
-                + " come back. Needs root; leaves nothing behind. Exit code 0 only if all of it happened.");
+                + " come back. Needs root; leaves nothing behind. The exit code is 0 only if all steps passed."
+                + " With -o json, it prints a report that holds no name or address of this machine.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
@@ -42,6 +45,7 @@ public final class DemoVerb implements Verb {
             .type(boolean.class)
             .description("show it on the dashboard; with --hold the network stays up")
             .build());
+    Output.declare(spec);
   }
 
   @Override
@@ -56,12 +60,15 @@ public final class DemoVerb implements Verb {
     if (line.hasMatchedOption("--web")) {
       words.add("--web");
     }
+    if (Output.of(line) == Output.JSON) {
+      words.add("--json");
+    }
     String launcher = System.getProperty("sluice.launcher");
     if (launcher == null) {
       throw CommandException.failed(
           "demo starts several sluice daemons: run it through the launcher, ./sluice demo");
     }
     var terminal = context.terminal();
-    return Demo.run(terminal.raw(), terminal.err(), Path.of(launcher), words);
+    return Demo.run(terminal.raw(), terminal.err(), Path.of(launcher), BuildVersion.text(), words);
   }
 }

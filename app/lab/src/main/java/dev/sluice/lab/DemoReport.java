@@ -1,0 +1,64 @@
+package dev.sluice.lab;
+
+import io.avaje.jsonb.Jsonb;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of a demo, as {@code sluice demo -o json} prints it. The fields are described in
+ * docs/getting-started/install.md#test-sluice-on-your-machine.
+ *
+ * @param demo which demo ran: directors, nginx, sites or kubernetes
+ * @param plane the data plane as {@code status} names it; null if no daemon has answered
+ * @param planeReason why the daemon chose this data plane
+ * @param stepCount the number of steps that the demo has, including those that did not run
+ * @param error what went wrong outside the steps; null if nothing did
+ */
+record DemoReport(
+    String demo,
+    boolean passed,
+    @Nullable String plane,
+    @Nullable String planeReason,
+    int stepCount,
+    List<DemoOutput.Step> steps,
+    @Nullable String error) {
+
+  /** Returns one line of JSON. Every text that may quote the machine is redacted. */
+  String toJson(String version, DemoMachine machine) {
+    Map<String, @Nullable Object> json = new LinkedHashMap<>();
+    json.put("demo", demo);
+    json.put("version", version);
+    json.put("passed", passed);
+    json.put("distribution", machine.distribution());
+    json.put("kernel", machine.kernel());
+    json.put("architecture", System.getProperty("os.arch"));
+    json.put("cpus", Runtime.getRuntime().availableProcessors());
+    json.put("selinux", machine.selinux());
+    json.put("plane", plane);
+    json.put("plane_reason", planeReason == null ? null : machine.redact(planeReason));
+    json.put("step_count", stepCount);
+    json.put("steps", steps.stream().map(step -> fields(step, machine)).toList());
+    json.put("error", error == null ? null : machine.redact(error));
+    return Jsonb.builder()
+        .serializeNulls(true)
+        .serializeEmpty(true)
+        .build()
+        .type(Object.class)
+        .toJson(json);
+  }
+
+  private static Map<String, @Nullable Object> fields(DemoOutput.Step step, DemoMachine machine) {
+    Map<String, @Nullable Object> json = new LinkedHashMap<>();
+    json.put("number", step.number());
+    json.put("title", step.title());
+    json.put("passed", step.passed());
+    json.put("requests", step.requests());
+    json.put("failed_requests", step.failedRequests());
+    // The text of a step that passed consists of the demo's own words and figures.
+    json.put("summary", step.passed() ? step.summary() : machine.redact(step.summary()));
+    json.put("cannot_pass", step.cannotPass());
+    return json;
+  }
+}
