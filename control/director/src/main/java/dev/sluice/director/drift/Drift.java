@@ -257,7 +257,7 @@ public final class Drift {
             + " between this director and "
             + peer.label()
             + ", so a failover would change how clients are served",
-        "run 'sluice diff --peer', then make the missing change or reload");
+        "run 'sluice diff --peer', then make the missing change, or run 'sluice reload' where the edited file is not loaded yet");
   }
 
   /** The same comparison of the files that the configuration names. */
