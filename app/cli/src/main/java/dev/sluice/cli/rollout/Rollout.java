@@ -119,7 +119,7 @@ final class Rollout {
     new RevisionRules(goal, all).check(objections);
     objections.refuseUnlessForced(
         rules.handEdits(goal),
-        "to keep the edits, first run 'sluice apply --all' with that director's own file, there;\n"
+        "to keep the edits, first run 'sluice apply FILE --all' with that director's own file, there;\n"
             + "to drop them, undo them there and reload ('sluice rollback' does that for the main"
             + " file)");
   }

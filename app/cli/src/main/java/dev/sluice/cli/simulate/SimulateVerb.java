@@ -104,7 +104,7 @@ public final class SimulateVerb implements Verb {
         spec,
         "--drain",
         "ROUTER@TIME..TIME",
-        "as 'drain director --force', or 'drain site --force'");
+        "as 'drain director --force', or 'drain site NAME --force'");
     one(spec, "--detect", "TIME", "time until routers detect a silent director (default: 300ms)");
     one(spec, "--runs", "NUMBER", "number of runs with random faults, starting at --seed");
     many(spec, "--address", "ROUTER=ADDRESS", "the address a router sends from");

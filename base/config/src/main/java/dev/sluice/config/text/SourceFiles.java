@@ -123,7 +123,7 @@ final class SourceFiles {
             ? "the lines of this file end with CR alone"
             : "this file is saved as " + saved.form().words(),
         "it is read anyway; keepalived does not understand it",
-        "sluice fmt -w " + source.name() + " saves it as plain UTF-8");
+        "'sluice fmt -w " + source.name() + "' saves it as plain UTF-8");
   }
 
   private static @Nullable Path real(Path file) {

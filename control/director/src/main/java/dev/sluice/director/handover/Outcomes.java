@@ -97,7 +97,7 @@ final class Outcomes {
     return then.answer(
         MoveResult.STAYS,
         first.masterPriority() < first.priority()
-            ? "%s stays MASTER for now: 'sluice why vrrp %s' says why"
+            ? "%s stays MASTER for now: 'sluice why instance %s' says why"
                 .formatted(then.master(), first.name())
             : ("%s stays MASTER, as its priority is %s and ours %s; 'sluice switchover' there"
                     + " hands the addresses over")

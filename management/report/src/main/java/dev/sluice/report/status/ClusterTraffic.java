@@ -27,7 +27,7 @@ public final class ClusterTraffic {
 
   private static final String PEER_BLIND_SPOT =
       "The director that serves these clients cannot see the outcome of their attempts;"
-          + " 'sluice why service' on that director says why";
+          + " 'sluice why service ADDRESS' on that director says why";
 
   private final TrafficMeter meter;
   private final List<PeerTraffic> peers;

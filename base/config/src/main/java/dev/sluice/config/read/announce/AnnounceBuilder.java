@@ -55,7 +55,7 @@ public final class AnnounceBuilder extends BlockValues {
           .absentIsError()
           .since("sluice")
           .meaning(
-              "The BGP or OSPF daemon; sluice announce-config prints its part of the"
+              "The BGP or OSPF daemon; 'sluice announce-config' prints its part of the"
                   + " configuration.");
 
   private static final Setting<String> CONTROL_SOCKET =

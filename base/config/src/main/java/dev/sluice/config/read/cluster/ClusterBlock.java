@@ -32,7 +32,7 @@ public final class ClusterBlock {
         .since("sluice")
         .meaning(
             "Names the directors that share this file, and changes the defaults of instances and"
-                + " services. sluice check --expand shows the result.");
+                + " services. 'sluice check --expand FILE' shows the result.");
   }
 
   private static @Nullable ClusterBuilder open(ConfigurationBuilder config, Args args) {
