@@ -107,6 +107,22 @@
   <build>
     <finalName>sluice-cli</finalName>
     <plugins>
+      <!-- RemedySyntaxTest reads the messages in the sources with the JDK's parser. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>--add-modules=jdk.compiler</arg>
+                <arg>--add-reads=dev.sluice.cli=java.compiler,jdk.compiler</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <!-- The module path of ./sluice: every jar that the command line needs, in one folder. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

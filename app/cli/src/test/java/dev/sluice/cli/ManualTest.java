@@ -2,13 +2,9 @@ package dev.sluice.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.ExitCode;
 import dev.sluice.cli.config.CheckCommand;
-import dev.sluice.cli.ipvsadm.IpvsadmSyntax;
 import dev.sluice.cli.verbs.VerbLine;
 import dev.sluice.cli.verbs.Verbs;
-import dev.sluice.diagnose.otherdaemons.GnuOptions.BadLineException;
-import dev.sluice.diagnose.otherdaemons.KeepalivedOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +17,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine.ParameterException;
 
 /** The examples of the users' manual are valid, and the manual stays short. */
 class ManualTest {
@@ -39,27 +34,6 @@ class ManualTest {
           "no-kubeconfig",
           "api-certificate",
           "script-absent");
-
-  /** Verbs that check their arguments themselves, and change nothing without a daemon. */
-  private static final Set<String> SAFE_TO_RUN =
-      Set.of(
-          "get",
-          "why",
-          "which",
-          "trace",
-          "drain",
-          "maintenance",
-          "undrain",
-          "set",
-          "add",
-          "remove",
-          "reset",
-          "switchover",
-          "apply",
-          "diff",
-          "token",
-          "announce-config",
-          "help");
 
   private static final Map<String, String> PLACEHOLDERS =
       Map.of(
@@ -229,30 +203,6 @@ class ManualTest {
   private Optional<String> usageError(String line) {
     List<String> words =
         Stream.of(line.split(" +")).map(word -> PLACEHOLDERS.getOrDefault(word, word)).toList();
-    String verb = words.getFirst();
-    List<String> arguments = words.subList(1, words.size());
-    try {
-      if (verb.startsWith("-")) {
-        KeepalivedOptions.parse(words);
-      } else if (!Verbs.names().contains(verb)) {
-        return Optional.of("no such verb");
-      } else if (arguments.isEmpty()) {
-        return Optional.empty(); // the text only names the command
-      } else if (verb.equals("ipvsadm")) {
-        return IpvsadmSyntax.error(arguments);
-      } else if (SAFE_TO_RUN.contains(verb)
-          && !(verb.equals("apply")
-              && (arguments.contains("--all") || arguments.contains("--from")))) {
-        CommandLine run =
-            CommandLine.run(
-                Map.of("SLUICE_RUNTIME_DIR", folder.toString()), words.toArray(String[]::new));
-        return run.exitCode() == ExitCode.USAGE ? Optional.of(run.err()) : Optional.empty();
-      } else {
-        VerbLine.spec(verb).commandLine().parseArgs(arguments.toArray(String[]::new));
-      }
-      return Optional.empty();
-    } catch (ParameterException | BadLineException e) {
-      return Optional.of(String.valueOf(e.getMessage()));
-    }
+    return CommandSyntax.error(words, folder);
   }
 }

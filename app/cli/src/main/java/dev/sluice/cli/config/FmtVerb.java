@@ -66,7 +66,10 @@ public final class FmtVerb implements Verb {
     boolean formatted = Arrays.equals(after, bytes);
     if (line.hasMatchedOption("--check")) {
       if (!formatted) {
-        context.terminal().err().println(file + " is not formatted: 'sluice fmt -w " + file + "' fixes it");
+        context
+            .terminal()
+            .err()
+            .println(file + " is not formatted: 'sluice fmt -w " + file + "' fixes it");
       }
       return formatted ? ExitCode.OK : ExitCode.NO;
     }

@@ -190,7 +190,10 @@ public final class PeerReports {
       return ProblemCode.PEER_DOWN.of(
           subject,
           PREFIX + states.down(p) + " (" + p.taking().reason() + ")",
-          "enable and start sluice on " + peer + " with 'systemctl enable --now sluice'; if it runs, " + firewall);
+          "enable and start sluice on "
+              + peer
+              + " with 'systemctl enable --now sluice'; if it runs, "
+              + firewall);
     }
     if (p.taking().stage() != SyncSnapshot.Stage.APART) {
       return ProblemCode.PEER_NOT_IN_SYNC.of(
