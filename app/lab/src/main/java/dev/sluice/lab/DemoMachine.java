@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import dev.sluice.linux.Addresses;
 import java.io.IOException;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -48,7 +49,7 @@ final class DemoMachine {
       addresses =
           NetworkInterface.networkInterfaces()
               .flatMap(NetworkInterface::inetAddresses)
-              .map(address -> address.getHostAddress().split("%", 2)[0])
+              .map(Addresses::text)
               .toList();
     } catch (SocketException _) {
       addresses = List.of(); // No interface has an address.
