@@ -253,7 +253,10 @@ final class DirectorsDemo {
     long start = System.nanoTime();
     webs.get(1).kill();
     long dead = System.nanoTime();
-    output.note("web02's server is killed; failed handshakes trigger its check (redispatch)");
+    output.note("web02's server is killed");
+    if (!output.usesIpvs()) {
+      output.note("redispatch moves its failed handshakes to other servers, and triggers its check");
+    }
     Duration took =
         output.watch(
             "director1 to take web02 out",
