@@ -65,6 +65,8 @@
     <skip.timed>false</skip.timed>
     <skip.exclusive>false</skip.exclusive>
     <skipTests>${skip.shared}</skipTests>
+    <!-- -Dsluice.scenarios=skip leaves out the tests of testing/scenarios, which need root. -->
+    <sluice.scenarios>run</sluice.scenarios>
     <errorprone.version>2.52.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <errorprone.unchanged>none</errorprone.unchanged>
@@ -300,6 +302,11 @@
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-enforcer-plugin</artifactId>
+          <version>3.7.0</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
           <version>3.3.1</version>
         </plugin>
@@ -372,7 +379,6 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-enforcer-plugin</artifactId>
-            <version>3.7.0</version>
             <executions>
               <execution>
                 <goals>
@@ -472,6 +478,70 @@
           <scope>test</scope>
         </dependency>
       </dependencies>
+    </profile>
+    <!-- Plain Maven fails before it builds anything if it would have to skip the scenarios.
+         ./dev sets SLUICE_BUILD; it prepares the machine, and reports skipped tests itself. -->
+    <profile>
+      <id>plain-maven</id>
+      <activation>
+        <property>
+          <name>!env.SLUICE_BUILD</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>check-scenarios</id>
+                <inherited>false</inherited>
+                <phase>process-test-classes</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>${project.basedir}/tools/check-scenarios</executable>
+                  <arguments>
+                    <argument>${sluice.scenarios}</argument>
+                    <argument>skip: ${skipTests} ${maven.test.skip} ${skip.exclusive}</argument>
+                    <argument>modules: ${session.projects}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <!-- The script leaves the failure to this plugin, which prints no stack trace. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>require-scenarios</id>
+                <inherited>false</inherited>
+                <phase>test</phase>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <requireFilesDontExist>
+                      <files>
+                        <file>${project.build.directory}/scenarios-cannot-run</file>
+                      </files>
+                      <message>The scenario tests start sluice, so they need root and an up-to-date build behind ./sluice.
+To run them:        ./dev test
+To leave them out:  mvn verify -Dsluice.scenarios=skip
+CONTRIBUTING.md has the details.</message>
+                    </requireFilesDontExist>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <!-- ./dev test NAME: only the module that has the file "selected" compiles and runs its tests. -->
     <profile>

@@ -92,6 +92,18 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>without-scenarios</id>
+      <activation>
+        <property>
+          <name>sluice.scenarios</name>
+          <value>skip</value>
+        </property>
+      </activation>
+      <properties>
+        <skipTests>true</skipTests>
+      </properties>
+    </profile>
     <!-- A build that skips the tests makes no test-jar either. -->
     <profile>
       <id>with-tests</id>

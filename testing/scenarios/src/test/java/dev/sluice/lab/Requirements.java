@@ -55,9 +55,10 @@ public final class Requirements {
     }
     Path launcher = repository().resolve("sluice");
     Assumptions.assumeTrue(Files.isExecutable(launcher), () -> "needs the launcher " + launcher);
-    Assumptions.assumeTrue(
-        built(repository()),
-        "needs an up-to-date build behind the launcher: run ./dev build first");
+    if (!built(repository())) {
+      // Skipping would let a run pass although it has never started sluice.
+      throw new AssertionError("./sluice is not built from the current sources: run ./dev build");
+    }
     return launcher;
   }
 
