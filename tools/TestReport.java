@@ -28,10 +28,11 @@ final class TestReport {
   /** A test that did not pass: {@code Class#method}, and why. */
   private record Outcome(String test, String reason) {}
 
-  /** A class or method that may be skipped, for a reason that contains the text. */
+  /** A class, a method or any test (*) that may be skipped if its reason contains the text. */
   private record ExpectedSkip(String test, String text) {
     boolean covers(Outcome skip) {
-      return (skip.test() + "#").startsWith(test + "#") && skip.reason().contains(text);
+      return (test.equals("*") || (skip.test() + "#").startsWith(test + "#"))
+          && skip.reason().contains(text);
     }
   }
 
@@ -49,11 +50,27 @@ final class TestReport {
       }
     }
     if ("true".equals(System.getenv("CI"))) {
-      report.failUnexpectedSkips(root.resolve(EXPECTED_SKIPS));
+      List<String> lines = new ArrayList<>(Files.readAllLines(root.resolve(EXPECTED_SKIPS)));
+      Path ofDistribution = root.resolve(EXPECTED_SKIPS + "-" + distribution());
+      if (Files.exists(ofDistribution)) {
+        lines.addAll(Files.readAllLines(ofDistribution));
+      }
+      report.failUnexpectedSkips(lines);
     }
     Stream.of(arguments).skip(2).forEach(what -> report.failed.add(new Outcome(what, "")));
     report.print(arguments[1]);
     System.exit(report.passed > 0 && report.failed.isEmpty() ? 0 : 1);
+  }
+
+  /** The ID of os-release(5), such as "ubuntu"; empty if the machine has none. */
+  private static String distribution() throws IOException {
+    Path release = Path.of("/etc/os-release");
+    List<String> lines = Files.exists(release) ? Files.readAllLines(release) : List.of();
+    return lines.stream()
+        .filter(line -> line.startsWith("ID="))
+        .map(line -> line.substring(3).replace("\"", ""))
+        .findFirst()
+        .orElse("");
   }
 
   private void read(Path file) throws IOException, ParserConfigurationException {
@@ -104,9 +121,9 @@ final class TestReport {
         .collect(Collectors.joining("\n"));
   }
 
-  private void failUnexpectedSkips(Path list) throws IOException {
+  private void failUnexpectedSkips(List<String> lines) {
     List<ExpectedSkip> expected = new ArrayList<>();
-    for (String line : Files.readAllLines(list)) {
+    for (String line : lines) {
       String[] columns = line.replace("\uFEFF", "").strip().split("\\s+", 2);
       if (columns[0].isEmpty() || columns[0].startsWith("#")) {
         continue;

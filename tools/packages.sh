@@ -147,6 +147,20 @@ apt_offers() {
   LC_ALL=C apt-cache policy "$1" | grep -q 'Candidate: [0-9]'
 }
 
+# Prints these packages, except test packages that this distribution does not have. Ubuntu lacks some of
+# Debian's, and one unknown name would make apt-get install nothing.
+available_packages() {
+  local package tests
+  tests=" $(packages_for test)"
+  for package in "$@"; do
+    if [[ $tests == *" $package "* ]] && ! apt_offers "$package"; then
+      say "this distribution has no package $package: the tests that need it are skipped"
+    else
+      printf '%s ' "$package"
+    fi
+  done
+}
+
 # provide PURPOSE...: installs what is missing of their packages, and a JDK. Sets JAVA_HOME.
 provide() {
   local wanted jdk=() missing
@@ -164,6 +178,10 @@ provide() {
     fi
   fi
   read -ra missing <<<"$(missing_packages "${wanted[@]}") ${jdk[*]}"
+  if [ ${#missing[@]} != 0 ] && has_apt && is_root; then
+    update_package_lists
+    read -ra missing <<<"$(available_packages "${missing[@]}")"
+  fi
   [ ${#missing[@]} = 0 ] || install_packages "${missing[@]}"
   locate_jdk || "$root/tools/jdk" || exit
   find_jdk

@@ -135,8 +135,11 @@ run_shared() {
 # VLANs, bonds and emulated cards under Debian's kernel, which the machine's own may lack. The guest's
 # clock follows its instructions, so other tests may run beside it.
 run_guest() {
-  if [ "$HOSTTYPE" != x86_64 ] || ! is_root || ! grep -qx ID=debian /etc/os-release; then
-    say "stage guest: skipped, as it needs root on Debian for x86-64"
+  if [ "$HOSTTYPE" != x86_64 ] || ! grep -qx ID=debian /etc/os-release; then
+    say "stage guest: skipped, as it needs Debian for x86-64"
+    return 0
+  elif ! is_root; then
+    say "stage guest: skipped, as it needs root"
     [ "${CI:-}" != true ]
     return
   fi

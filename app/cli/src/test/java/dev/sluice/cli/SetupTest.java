@@ -173,6 +173,19 @@ class SetupTest {
   }
 
   @Test
+  void aTestPackageThatTheDistributionLacksIsLeftOut() throws Exception {
+    program("apt-get", "#!/bin/sh\n");
+    program(
+        "apt-cache",
+        "#!/bin/sh\ncase $2 in wrk) echo 'Candidate: 4.1' ;; *) echo 'Candidate: (none)' ;; esac\n");
+    assertThat(
+            shell(
+                "locate_jdk() { JAVA_HOME=jdk; }; missing_packages() { echo clang chromium wrk; };"
+                    + " provide build test"))
+        .contains("has no package chromium", "installing Debian packages: clang wrk\n");
+  }
+
+  @Test
   void aJdkThatIsNotThePinnedOneIsDiscarded() throws Exception {
     program("curl", "#!/bin/sh\necho something else >jdk.conda\n");
     assertThat(

@@ -35,6 +35,17 @@ class TestReportTest {
   }
 
   @Test
+  void aDistributionCanExpectFurtherSkipsOfAnyTest() throws Exception {
+    String release = Files.readString(Path.of("/etc/os-release"));
+    String id = release.replaceFirst("(?sm).*^ID=\"?([^\"\n]*).*", "$1");
+    Path testing = Files.createDirectories(checkout.resolve("testing"));
+    Files.writeString(testing.resolve("expected-skips-" + id), "*  no root\n");
+    Files.writeString(testing.resolve("expected-skips-another"), "*  no VLANs\n");
+    assertThat(report(PASSED_AND_SKIPPED, true))
+        .endsWith("1 passed, 1 failed, 2 skipped\nstatus 1");
+  }
+
+  @Test
   void failuresAndErrorsFailTheRun() throws Exception {
     String broken =
         """

@@ -255,7 +255,8 @@ final class DirectorsDemo {
     long dead = System.nanoTime();
     output.note("web02's server is killed");
     if (!output.usesIpvs()) {
-      output.note("redispatch moves its failed handshakes to other servers, and triggers its check");
+      output.note(
+          "redispatch moves its failed handshakes to other servers, and triggers its check");
     }
     Duration took =
         output.watch(

@@ -1,0 +1,80 @@
+# docs/development/build.md#continuous-integration describes this workflow.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  ci:
+    name: ${{ matrix.task }} on ${{ matrix.runner }}
+    strategy:
+      fail-fast: false
+      matrix:
+        task: [tests, package]
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The package's version and the choice of long tests depend on the number of commits.
+          fetch-depth: 0
+          persist-credentials: false
+
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+          cache: maven
+
+      # ./dev setup fetches Kubernetes and moto with it.
+      - uses: mamba-org/setup-micromamba@v2
+        if: matrix.task == 'tests'
+
+      - name: Prepare the runner
+        run: |
+          sudo apt-get update
+          # ./dev setup removes no package, and the runner's MySQL conflicts with MariaDB.
+          sudo apt-get purge -y '?installed?name(^mysql-(server|client))'
+          sudo rm -rf /var/lib/mysql
+          # Ubuntu's cloud kernels have some network modules, such as vrf, in a separate package.
+          sudo apt-get install -y "linux-modules-extra-$(uname -r)" ||
+            echo "::warning::This kernel has no package of extra modules."
+
+      - name: Install the tools
+        run: ./dev setup
+
+      - name: Run both tiers of tests
+        if: matrix.task == 'tests'
+        run: |
+          # The tests start slapd, rsyslogd and others with files that their AppArmor profiles forbid.
+          sudo aa-teardown || echo "::warning::Some AppArmor profiles are still loaded."
+          .ci/run
+
+      - name: Build and install the package, and run its demo
+        if: matrix.task == 'package'
+        run: |
+          ./dev dist deb
+          sudo apt-get install -y ./.build/dist/sluice_*.deb
+          sudo sluice demo -o json | tee .build/demo.json
+        shell: bash # With this line, GitHub sets pipefail.
+
+      - uses: actions/upload-artifact@v4
+        if: ${{ !cancelled() }}
+        with:
+          name: ${{ matrix.task }}-${{ matrix.runner }}
+          include-hidden-files: true
+          path: |
+            .build/*.log
+            .build/demo.json
+            .build/dist/*.deb
