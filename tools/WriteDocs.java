@@ -1,3 +1,4 @@
+import dev.sluice.cli.verbs.ManualPages;
 import dev.sluice.cli.verbs.ProblemDocs;
 import dev.sluice.config.KeywordDocs;
 import java.nio.file.Files;
@@ -9,5 +10,6 @@ class WriteDocs {
     Path docs = Path.of(args[0], "docs", "reference");
     Files.writeString(docs.resolve("configuration.md"), KeywordDocs.markdown());
     Files.writeString(docs.resolve("problems.md"), ProblemDocs.markdown());
+    Files.writeString(docs.resolve("command-reference.md"), ManualPages.commandReference());
   }
 }

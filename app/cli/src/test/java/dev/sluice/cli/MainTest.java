@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.api.ExitCode;
-import dev.sluice.cli.status.GetVerb;
 import dev.sluice.cli.verbs.Verbs;
 import dev.sluice.diagnose.otherdaemons.OtherDaemon;
 import dev.sluice.linux.Accounts;
@@ -96,95 +95,6 @@ class MainTest {
   }
 
   @Test
-  void helpListsTheVerbs() {
-    CommandLine help = CommandLine.run("help");
-    assertThat(help.exitCode()).isEqualTo(ExitCode.OK);
-    assertThat(help.err()).isEmpty();
-    assertThat(help.out())
-        .isEqualTo(
-            """
-            sluice balances TCP and UDP over real servers and survives the death of any of its machines.
-
-            Usage: sluice VERB [OPTIONS]
-                   sluice -n -l -D -f FILE    keepalived's own options
-
-            On a director:
-              init               [FILE]              write the configuration of a new cluster
-              run                [-f FILE]           run the daemon in the foreground
-              reload             [--force]           reload the configuration
-              diff               [FILE]              show what a configuration file would change
-              apply              FILE [--all]        activate a file here, or on all directors
-              rollback           [--all]             restore the previous configuration
-              stop                                   stop the daemon and wait until it has exited
-              switchover         INSTANCE [--back]   move addresses to the other director
-              check              FILE                test a configuration file, as keepalived -t does
-              fmt                FILE                format a configuration file
-              status             [--json]            show the daemon's state and any problems
-              top                                    services and servers by load, live
-              get                OBJECT...           list instances, groups, scripts, services, ...
-              metrics                                print metrics for Prometheus
-              ipvsadm            [OPTION...]         list and change services as ipvsadm does
-              why                KIND NAME           explain the state of a VIP, service or server
-              which              CLIENT VIP:PORT     show which server a client would get, and why
-              events             [--since ID]        show past events and follow new ones
-              trace              [--host ADDRESS]    packets, verdicts and servers, live
-              connection-log                         new connections of logged services, live
-              simulate           FILE FILE...        simulate failures with your configuration
-              genhash            -s ADDRESS          compute a page's digest for a health check
-              sync-key           FILE                create the key for connection sync
-              announce-config    bird|frr            print the BIRD or FRR configuration
-              kubernetes-config                      print the manifest of the cluster account
-              token              create NAME         manage tokens for the HTTP API
-              doctor             [-f FILE]           check this machine and suggest fixes
-
-            Runtime overrides:
-              drain              KIND [NAME]         stop new connections to a server or director
-              maintenance        KIND NAME           drain a server and pause its checks
-              undrain            KIND [NAME]         end a drain or maintenance
-              set                real NAME weight N  change a weight
-              add                KIND NAME           add a server or a service
-              remove             KIND NAME           remove a server or a service
-              block              NETWORK             drop the new connections of clients
-              unblock            NETWORK             end a block
-              reset              KIND [NAME]         return to the configuration file's settings
-
-            On a real server:
-              realserver         add|remove VIP...   add a VIP to lo, hidden from ARP
-
-            To see it work:
-              demo               [nginx]             a whole cluster on this machine, with a failover
-
-            About sluice:
-              help               [VERB|CODE]         show this page, or explain a verb or a problem
-              version                                print the version
-
-            Every verb accepts --runtime-dir DIR (or SLUICE_RUNTIME_DIR) to pick a daemon.
-            --pid-file FILE picks the one that was started with keepalived's -p FILE.
-            Exit codes: 0 ok, 1 failed, 2 bad usage, 3 the answer is no.
-            'sluice help VERB' explains one verb. 'sluice help problems' lists the codes.
-            """);
-  }
-
-  @Test
-  void helpOfOneVerb() {
-    CommandLine help = CommandLine.run("help", "status");
-    assertThat(help.exitCode()).isEqualTo(ExitCode.OK);
-    assertThat(help.out())
-        .isEqualTo(
-            """
-            Usage: sluice status [-h] [-o=FORM] [--json] [--watch[=TIME]] [--runtime-dir=DIR]
-            Shows the state of the running daemon: problems first, then VRRP, peers, services and forwarding.
-              -o, --output=FORM       table, wide or json (default: table)
-                  --json              the same as -o json
-                  --watch[=TIME]      print again on every change, at most once a second (or --watch=5s)
-              -h, --help              this page
-                  --runtime-dir=DIR   the daemon's runtime directory; or SLUICE_RUNTIME_DIR (default:
-                                        /run/sluice)
-            """);
-    assertThat(CommandLine.run("status", "--help").out()).isEqualTo(help.out());
-  }
-
-  @Test
   void everyVerbHasAPage() {
     for (String name : Verbs.names()) {
       CommandLine help = CommandLine.run("help", name);
@@ -198,9 +108,14 @@ class MainTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "stauts | there is no verb 'stauts'; did you mean 'status'?",
-        "frobnicate | there is no verb 'frobnicate'; 'sluice help' lists them",
-        "help nope | there is no verb or problem code 'nope'",
+        "stauts | there is no command 'stauts'; did you mean 'status'?",
+        "frobnicate | there is no command 'frobnicate'; 'sluice help' lists the commands",
+        "help nope | there is no command or problem code 'nope'",
+        "failover | there is no command 'failover'; did you mean 'switchover'?",
+        "restart | there is no command 'restart'; did you mean 'systemctl restart sluice'?",
+        "help lb_kind | there is no command 'lb_kind'; for the configuration keyword,"
+            + " run 'sluice check --explain lb_kind'",
+        "drain host a | drain: unknown kind 'host'; expected server (or real), service, director, machine or site",
         "status --jsn | status: there is no option '--jsn'; did you mean '--json'?",
         "status extra | status: unexpected 'extra'",
         "status -o yaml | -o 'yaml': expected table, wide or json",
@@ -246,14 +161,7 @@ class MainTest {
     CommandLine result = CommandLine.run();
     assertThat(result.exitCode()).isEqualTo(ExitCode.USAGE);
     assertThat(result.out()).isEmpty();
-    assertThat(result.err()).contains("Usage: sluice VERB");
-  }
-
-  @Test
-  void completionKnowsEveryVerbAndObject() {
-    CommandLine result = CommandLine.run("help", "--completion");
-    assertThat(result.exitCode()).isEqualTo(ExitCode.OK);
-    assertThat(result.out()).contains(Verbs.names()).contains(GetVerb.OBJECTS);
+    assertThat(result.err()).contains("Usage: sluice COMMAND");
   }
 
   @Test

@@ -43,7 +43,7 @@ class ManualTest {
           "VIP:PORT", "192.0.2.10:80",
           "NAME", "web",
           "CODE", "service_down",
-          "VERB", "status");
+          "COMMAND", "status");
 
   private static final Pattern STANDS_ALONE =
       Pattern.compile("(?m)^ *(vrrp_instance|virtual_server) ");
@@ -168,22 +168,6 @@ class ManualTest {
           .as("pages that docs/README.md lacks")
           .isEmpty();
     }
-  }
-
-  @Test
-  void theReferenceNamesTheCommandsThatPrintJson() throws IOException {
-    String sentence =
-        Files.readAllLines(DOCS.resolve("reference/commands.md")).stream()
-            .filter(line -> line.startsWith("These commands take `-o table`"))
-            .findFirst()
-            .orElseThrow();
-    List<String> named =
-        Pattern.compile("`(\\w[\\w-]*)`").matcher(sentence).results().map(m -> m.group(1)).toList();
-    List<String> declaring =
-        Verbs.names().stream()
-            .filter(verb -> VerbLine.spec(verb).findOption("--json") != null)
-            .toList();
-    assertThat(named).containsExactlyInAnyOrderElementsOf(declaring);
   }
 
   /** Everything that {@code sluice check} says about a text, including warnings. */

@@ -95,12 +95,12 @@ class PackagingTest {
   void itsExampleHasNoFault(@org.junit.jupiter.api.io.TempDir Path dir) throws IOException {
     String text = Files.readString(PACKAGING.resolve("sluice.conf"));
     String example =
-        text.substring(text.indexOf("# vrrp_instance"))
+        text.substring(text.indexOf("# cluster {"))
             .lines()
             .map(l -> l.replaceFirst("^# ?", ""))
             .collect(Collectors.joining("\n"));
     Path file = Files.writeString(dir.resolve("example.conf"), example + "\n");
-    CommandLine result = CommandLine.run("check", file.toString());
+    CommandLine result = CommandLine.run("check", "--director", "lb1", file.toString());
     assertThat(result.exitCode()).as(result.out()).isEqualTo(ExitCode.OK);
     assertThat(result.out()).doesNotContain("error:");
   }

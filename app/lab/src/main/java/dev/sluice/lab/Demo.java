@@ -22,7 +22,9 @@ public final class Demo {
   private static final int USAGE = 2;
   private static final int LOG_LINES = 8;
   private static final String DEFAULT = "directors";
-  private static final List<String> OTHERS = List.of("nginx", "sites", "kubernetes");
+
+  /** The scenarios besides the default one. */
+  public static final List<String> SCENARIOS = List.of("nginx", "sites", "kubernetes");
   private static final List<String> OPTIONS = List.of("--hold", "--web", "--json");
   private static final String SYNOPSIS =
       "usage: sluice demo [nginx|sites|kubernetes] [--hold] [--web] [-o json]";
@@ -40,7 +42,7 @@ public final class Demo {
    */
   public static int run(
       PrintStream out, PrintStream err, Path launcher, String version, List<String> arguments) {
-    String name = arguments.stream().filter(OTHERS::contains).findFirst().orElse(DEFAULT);
+    String name = arguments.stream().filter(SCENARIOS::contains).findFirst().orElse(DEFAULT);
     String misuse = misuse(name, arguments);
     if (!misuse.isEmpty()) {
       err.println("sluice demo: " + misuse);
@@ -76,7 +78,7 @@ public final class Demo {
 
   private static String misuse(String name, List<String> arguments) {
     for (String argument : arguments) {
-      if (!OTHERS.contains(argument) && !OPTIONS.contains(argument)) {
+      if (!SCENARIOS.contains(argument) && !OPTIONS.contains(argument)) {
         return "unknown argument '%s'".formatted(argument);
       }
     }

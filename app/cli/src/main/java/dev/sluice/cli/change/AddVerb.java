@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -17,11 +18,22 @@ public final class AddVerb implements Verb {
   public void declare(CommandSpec spec) {
     ServiceChangeCall.declare(
         spec,
-        "Adds a real server to a service immediately. It gets the settings and checks"
-            + " of the service's first server.",
-        "'add service FILE' adds the virtual_server block in FILE; - reads standard" + " input.");
+        "'add server ADDRESS' adds a real server to the service that --service names."
+            + " The new server gets the settings and health checks of the service's first"
+            + " server.",
+        "'add service FILE' adds the virtual_server block in FILE. If FILE is -, the"
+            + " block is read from standard input.");
     ServiceChangeCall.option(spec, "N", "weight of the real server (default: 1)", "--weight");
     ServiceChangeCall.option(spec, "NAME", "name of the real server (default: none)", "--name");
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example(
+            "Add a server to a service",
+            "sluice add server 192.0.2.23:80 --service 192.0.2.10:80 --name web3"),
+        new Example("Add the service that a file describes", "sluice add service mail.conf"));
   }
 
   @Override
@@ -36,11 +48,15 @@ public final class AddVerb implements Verb {
       throw CommandException.usage("add: --service VIP:PORT is required for a real server");
     }
     if (!real && weight != null) {
-      throw CommandException.usage("add: --weight is for a real server; a block has its own");
+      throw CommandException.usage(
+          "add: --weight is for a real server; for a service, write the weights into its"
+              + " virtual_server block");
     }
     String name = line.matchedOptionValue("--name", (String) null);
     if (!real && name != null) {
-      throw CommandException.usage("add: --name is for a real server; write 'name' into the block");
+      throw CommandException.usage(
+          "add: --name is for a real server; for a service, write 'name' into its"
+              + " virtual_server block");
     }
     return call.send(
         context,

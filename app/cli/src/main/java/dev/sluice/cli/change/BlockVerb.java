@@ -15,20 +15,32 @@ public final class BlockVerb implements Verb {
   public void declare(CommandSpec spec) {
     ServiceChangeCall.optionsWithService(
         spec,
-        "block only in this service (address or name)",
-        "Drops the new connections of clients, even if 'allow' names them; existing connections"
-            + " continue. It lasts until it expires or until 'sluice unblock', even across"
-            + " restarts. 'sluice get blocks' lists all blocks. It applies only to virtual servers:"
-            + " block the clients of a tracked program in the firewall.");
+        "block the clients only in this service (address or name)",
+        "Drops new connections from the given networks, even if an 'allow' line lists"
+            + " them. Existing connections continue. A block lasts, even across restarts,"
+            + " until it expires or until you run 'sluice unblock'. 'sluice get blocks' lists"
+            + " all blocks.",
+        "Blocks apply only to virtual servers. Use the firewall to block the clients of"
+            + " a tracked program.");
     declareNetworks(spec);
     ServiceChangeCall.option(
-        spec, "TIME", "such as 90s, 10m, 1h or 7d: when it expires (default: never)", "--for");
+        spec,
+        "TIME",
+        "how long the block lasts, such as 90s, 10m, 1h or 7d (default: no expiry)",
+        "--for");
     spec.addOption(
         OptionSpec.builder("--force")
             .type(boolean.class)
             .description(
-                "also if the network contains a director, a VIP, a real server or everybody")
+                "block the network even if it contains a director, a VIP, a real server or all"
+                    + " addresses")
             .build());
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example("Block a network for one hour", "sluice block 198.51.100.0/24 --for 1h"));
   }
 
   static void declareNetworks(CommandSpec spec) {

@@ -14,6 +14,7 @@ import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.handover.DirectorCall;
 import dev.sluice.cli.handover.RestartDrainCall;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -32,49 +33,67 @@ public final class DrainVerb implements Verb {
   public void declare(CommandSpec spec) {
     ServiceChangeCall.declareWithDirector(
         spec,
-        "Stops new connections to a real server, even from persistent clients;"
-            + " existing ones continue. It lasts until 'sluice undrain', even across restarts.",
-        "With --wait: exit status 3 if connections are left at the deadline.",
-        "",
-        "'drain director' gives the addresses of all VRRP instances to the other"
-            + " directors, as 'sluice switchover' does for one. It asks them first: if one"
-            + " instance cannot go, none does, and the exit status is 3. It stays on standby"
-            + " until 'sluice undrain director', or until nobody else is MASTER. Announced"
-            + " addresses get the class drain: routers send their clients to other"
-            + " directors, as long as there is one. Connections that end on this machine, such as"
-            + " a proxy's, break; with track_program they are reset, and --dry-run counts them.",
-        "",
-        "'drain machine' is for a director that is also a real server. It drains both, and waits"
-            + " until the server has no connection left. It is refused if a service would have no"
-            + " healthy server. It lasts until 'sluice undrain machine', even across reboots.",
-        "",
-        "'drain site NAME', on a director of any site, does that for the announced addresses of all"
-            + " directors of the site, and its addresses are down for name servers, until 'sluice undrain site NAME'.");
+        "'drain server NAME' stops new connections to a real server, even from"
+            + " persistent clients. Existing connections continue. 'drain service NAME'"
+            + " drains all servers of a service. The drain lasts until 'sluice undrain', even"
+            + " across restarts. With --wait, the exit status is 3 if connections are left at"
+            + " the deadline.",
+        "'drain director' moves the VIPs of all VRRP instances from this director to"
+            + " the others, as 'sluice switchover' does for one instance. It asks the other"
+            + " directors first: if one instance cannot be moved, none is moved. This"
+            + " director stays drained until 'sluice undrain director', or until no other"
+            + " director is MASTER. Announced VIPs get the route class 'drain', so routers"
+            + " prefer any other director. Connections that end on this machine, such as"
+            + " those of a proxy, break. With track_program they are reset, and --dry-run"
+            + " counts them.",
+        "'drain machine' is for a director that is also a real server. It drains both,"
+            + " and waits until the server has no connection left. The command is refused if"
+            + " a service would have no healthy server. The drain lasts until 'sluice undrain"
+            + " machine', even across reboots.",
+        "'drain site NAME' drains the announced VIPs on all directors of that site, and"
+            + " reports the site's addresses as down to name servers. You can run it on a"
+            + " director of any site. The drain lasts until 'sluice undrain site NAME'.");
     ServiceChangeCall.option(
         spec,
         "TIME",
-        "such as 10m: how long connections may last; director: how long to ask again while the"
-            + " others are not ready; site: also how long --wait waits (default: 2m)",
+        "how long existing connections may last, such as 10m; for a director or site:"
+            + " how long to retry while the other directors are not ready; for a site also"
+            + " the timeout of --wait (default there: 2m)",
         "--deadline");
     ServiceChangeCall.option(
         spec,
-        "FATE",
-        "keep, reset or drop: what becomes of connections at the deadline (default: keep)",
+        "ACTION",
+        "what happens to the remaining connections at the deadline: keep, reset or drop"
+            + " (default: keep)",
         "--then");
     ServiceChangeCall.declareKeep(spec);
     spec.addOption(
         OptionSpec.builder(RestartDrainCall.OPTION)
             .type(boolean.class)
             .description(
-                "director: wait until the daemon can be killed; the next one undrains by itself")
+                "for a director: wait until the daemon can be killed safely; the drain ends"
+                    + " automatically after the daemon's restart")
             .build());
     spec.addOption(
         OptionSpec.builder("--wait")
             .type(boolean.class)
             .description(
-                "end when no director has a connection left, or at the deadline; director: when the others have"
-                    + " all addresses, and no client of an announced one comes any more")
+                "wait until the server has no connection left on any director, or until the"
+                    + " deadline; for a director: wait until the other directors have all VIPs, and"
+                    + " no more traffic arrives for announced VIPs")
             .build());
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example(
+            "Take a server out of service, and wait up to 10 minutes for its connections to"
+                + " end",
+            "sluice drain server 192.0.2.21 --wait --deadline 10m"),
+        new Example("Move all VIPs from this director to the others", "sluice drain director"),
+        new Example(
+            "Prepare a director that is also a real server for a reboot", "sluice drain machine"));
   }
 
   @Override

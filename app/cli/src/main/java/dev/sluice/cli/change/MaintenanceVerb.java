@@ -2,6 +2,7 @@ package dev.sluice.cli.change;
 
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.cli.command.Verb;
+import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -9,11 +10,23 @@ import picocli.CommandLine.ParseResult;
 public final class MaintenanceVerb implements Verb {
   @Override
   public void declare(CommandSpec spec) {
-    ServiceChangeCall.declare(
+    ServiceChangeCall.options(
         spec,
-        "Stops new connections to a real server and pauses its health checks and"
-            + " alerts until 'sluice undrain'. Existing connections continue.");
+        "Stops new connections to a real server, or to all servers of a service, and"
+            + " pauses their health checks and alerts. Existing connections continue.",
+        "Maintenance lasts, even across restarts, until you end it with 'sluice"
+            + " undrain' or 'sluice reset'.");
+    ServiceChangeCall.declareObject(spec);
     ServiceChangeCall.declareKeep(spec);
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example(
+            "Start maintenance, unless that would leave a service without a healthy server",
+            "sluice maintenance server 192.0.2.21 --keep 1"),
+        new Example("End the maintenance", "sluice undrain server 192.0.2.21"));
   }
 
   @Override

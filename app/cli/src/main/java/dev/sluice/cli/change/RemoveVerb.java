@@ -2,6 +2,7 @@ package dev.sluice.cli.change;
 
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.cli.command.Verb;
+import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -11,8 +12,17 @@ public final class RemoveVerb implements Verb {
   public void declare(CommandSpec spec) {
     ServiceChangeCall.declare(
         spec,
-        "Removes a real server or a service immediately. 'lost_server' decides how its"
-            + " connections end; run 'sluice drain' first to let them finish.");
+        "Removes a real server or a service immediately. The keyword 'lost_server'"
+            + " decides what happens to its connections. To let them finish, run 'sluice"
+            + " drain' first.");
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example(
+            "Remove a server from one service",
+            "sluice remove server 192.0.2.23 --service 192.0.2.10:80"));
   }
 
   @Override

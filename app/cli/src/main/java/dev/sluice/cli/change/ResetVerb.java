@@ -3,6 +3,7 @@ package dev.sluice.cli.change;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Verb;
+import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
@@ -17,7 +18,7 @@ public final class ResetVerb implements Verb {
             + " servers; 'reset all' removes all of them, and all blocks.",
         "This undoes drain, maintenance, set, add and remove, so that the"
             + " configuration file applies again.");
-    ServiceChangeCall.word(spec, "0", "KIND", "real, service or all");
+    ServiceChangeCall.declareKind(spec, "all");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("1")
@@ -26,6 +27,15 @@ public final class ResetVerb implements Verb {
             .type(String.class)
             .description("a name, or an address with or without its port")
             .build());
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example(
+            "Return one server to the settings of the configuration file",
+            "sluice reset server 192.0.2.21"),
+        new Example("Show which overrides 'reset all' would remove", "sluice reset all --dry-run"));
   }
 
   @Override

@@ -9,9 +9,11 @@ import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
+import dev.sluice.cli.command.KindAlias;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.handover.DirectorCall;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -25,14 +27,15 @@ import picocli.CommandLine.ParseResult;
  * set} and others.
  */
 public final class ServiceChangeCall {
-  /** What such a verb can be about. */
-  public static final List<String> KINDS = List.of("real", "service");
+  /** The kinds of object that all these verbs accept. */
+  private static final List<String> KINDS = List.of("server", "real", "service");
 
   static final String LOCAL = "--local";
 
   private static final String OVERRIDES =
       "The change overrides the configuration file until 'sluice reset', even across restarts.";
-  private static final String REFUSED = "Exit status 1: it was refused, and nothing has changed.";
+  private static final String REFUSED =
+      "If the command is refused, nothing changes, and the exit status is 1.";
 
   private final ParseResult line;
   private final String verb;
@@ -45,9 +48,30 @@ public final class ServiceChangeCall {
   /** Declares KIND and NAME, and the options of every such verb. */
   static void declare(CommandSpec spec, String... description) {
     options(spec, description);
-    spec.usageMessage().footer("", OVERRIDES, REFUSED);
-    word(spec, "0", "KIND", "real or service");
+    spec.usageMessage().footer(OVERRIDES, REFUSED);
+    declareObject(spec);
+  }
+
+  /** Declares KIND and NAME alone. */
+  static void declareObject(CommandSpec spec) {
+    declareKind(spec);
     word(spec, "1", "NAME", "a name, or an address with or without its port");
+  }
+
+  /** Declares KIND, which is a server, a service or one of {@code otherKinds}. */
+  static void declareKind(CommandSpec spec, String... otherKinds) {
+    List<String> kinds = new ArrayList<>(KINDS);
+    kinds.addAll(List.of(otherKinds));
+    spec.addPositional(
+        PositionalParamSpec.builder()
+            .index("0")
+            .arity("1")
+            .required(true)
+            .paramLabel("KIND")
+            .type(String.class)
+            .completionCandidates(kinds)
+            .description(KindAlias.describe(kinds))
+            .build());
   }
 
   /** The same for a verb that also takes the director, which has no name. */
@@ -55,9 +79,9 @@ public final class ServiceChangeCall {
     options(spec, description);
     spec.usageMessage()
         .footer(
-            "",
-            "Exit status 1, or 3 for a director, machine or site: it was refused, and nothing has changed.");
-    word(spec, "0", "KIND", "real, service, director, machine or site");
+            "If the command is refused, nothing changes. The exit status is then 1 for a"
+                + " server or service, and 3 for a director, machine or site.");
+    declareKind(spec, DirectorCall.KIND, MachineCall.KIND, DirectorCall.SITE);
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("1")
@@ -65,7 +89,8 @@ public final class ServiceChangeCall {
             .paramLabel("NAME")
             .type(String.class)
             .description(
-                "a name, or an address with or without its port; none for director and machine")
+                "a name, or an address with or without its port; omit it for director and"
+                    + " machine")
             .build());
     DirectorCall.declare(spec);
   }
@@ -78,7 +103,7 @@ public final class ServiceChangeCall {
 
   /** The same, with another meaning of {@code --service}. */
   static void optionsWithService(CommandSpec spec, String service, String... description) {
-    spec.usageMessage().description(description).footer("", REFUSED);
+    spec.usageMessage().description(description).footer(REFUSED);
     option(spec, "VIP:PORT", service, "--service");
     spec.addOption(
         OptionSpec.builder("--dry-run")
@@ -88,7 +113,8 @@ public final class ServiceChangeCall {
     spec.addOption(
         OptionSpec.builder(LOCAL)
             .type(boolean.class)
-            .description("with share_changes: do not change the other directors")
+            .description(
+                "change only this director, even if the directors share their runtime overrides")
             .build());
     Output.declare(spec);
   }
@@ -122,12 +148,10 @@ public final class ServiceChangeCall {
           verb
               + ": unknown kind '"
               + kind
-              + "'; expected real or service"
-              + (line.commandSpec().findOption(DirectorCall.FORCE) == null
-                  ? ""
-                  : ", director, machine or site"));
+              + "'; expected "
+              + line.commandSpec().positionalParameters().getFirst().description()[0]);
     }
-    return kind;
+    return KindAlias.resolve(kind);
   }
 
   String name() {
@@ -137,7 +161,8 @@ public final class ServiceChangeCall {
   /** Ends the verb if nothing is named. */
   void demandName() {
     if (name().isEmpty()) {
-      throw CommandException.usage(verb + ": which " + kind() + "?");
+      String what = kind().equals("real") ? "server" : "service";
+      throw CommandException.usage(verb + ": which " + what + "? Give its name or address");
     }
   }
 
@@ -150,10 +175,7 @@ public final class ServiceChangeCall {
   @Nullable String service() {
     if (kind().equals("service") && line.hasMatchedOption("--service")) {
       throw CommandException.usage(
-          verb
-              + ": --service selects where a real server is changed; did you mean '"
-              + verb
-              + " real'?");
+          verb + ": --service can only be used with a server; did you mean '" + verb + " server'?");
     }
     return kind().equals("real") ? line.matchedOptionValue("--service", (String) null) : name();
   }

@@ -3,6 +3,7 @@ package dev.sluice.cli.change;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Verb;
+import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -13,9 +14,18 @@ public final class SetVerb implements Verb {
     ServiceChangeCall.declare(
         spec,
         "Changes the weight of a real server, or of every server of a service," + " immediately.",
-        "The weight sets its share of new connections; 0 means none.");
+        "The weight decides a server's share of new connections. Weight 0 means no new"
+            + " connections.");
     ServiceChangeCall.word(spec, "2", "weight", "the word 'weight'");
-    ServiceChangeCall.word(spec, "3", "N", "0 or more");
+    ServiceChangeCall.word(spec, "3", "N", "the new weight, 0 or more");
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example(
+            "Change the weight of a server in all its services",
+            "sluice set server 192.0.2.21 weight 5"));
   }
 
   @Override
@@ -25,7 +35,7 @@ public final class SetVerb implements Verb {
     String number = line.matchedPositionalValue(3, "");
     if (!what.equals("weight") || !number.matches("\\d{1,9}")) {
       throw CommandException.usage(
-          "set: expected 'weight' and a number after the name, as in: sluice set real "
+          "set: expected 'weight' and a number after the name, as in: sluice set server "
               + call.name()
               + " weight 5");
     }

@@ -12,9 +12,15 @@ public final class UnblockVerb implements Verb {
   public void declare(CommandSpec spec) {
     ServiceChangeCall.optionsWithService(
         spec,
-        "end only the block that was made for this service (address or name)",
-        "Ends the blocks of exactly these networks. One that is not blocked is no error.");
+        "remove only the block that was made for this service (address or name)",
+        "Removes blocks that 'sluice block' has made. Give each network exactly as it"
+            + " was blocked. It is not an error if a network is not blocked.");
     BlockVerb.declareNetworks(spec);
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(new Example("Allow a blocked network again", "sluice unblock 198.51.100.0/24"));
   }
 
   @Override

@@ -8,6 +8,7 @@ import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.handover.DirectorCall;
 import java.time.Duration;
+import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
@@ -20,24 +21,32 @@ public final class UndrainVerb implements Verb {
   public void declare(CommandSpec spec) {
     ServiceChangeCall.declareWithDirector(
         spec,
-        "Ends 'drain' and 'maintenance' of a real server, or of all servers of a service.",
-        "'undrain director' takes the addresses again for which this director has the"
-            + " highest priority. Exit status 3: it is not on standby, or connections would"
-            + " break.",
-        "'undrain machine' ends 'drain machine': it waits until this machine's server has passed"
-            + " its checks, and then undrains the director.",
-        "'undrain site NAME' lets all directors of that site take clients again.");
+        "'undrain server NAME' ends the drain or maintenance of a real server. 'undrain"
+            + " service NAME' does so for all servers of a service.",
+        "'undrain director' ends 'drain director'. This director takes back the VIPs"
+            + " for which it has the highest priority. The command is refused if the director"
+            + " is not drained, or if connections would break.",
+        "'undrain machine' ends 'drain machine'. It waits until this machine's server"
+            + " has passed its health checks, and then undrains the director.",
+        "'undrain site NAME' lets all directors of that site serve clients again.");
     spec.addOption(
         OptionSpec.builder("--wait")
             .type(boolean.class)
             .description(
-                "end when the server has passed its checks and gets clients; exit status 3 if it does not by the deadline")
+                "wait until the server has passed its checks and gets clients; the exit status"
+                    + " is 3 if the deadline comes first")
             .build());
     ServiceChangeCall.option(
-        spec,
-        "TIME",
-        "of a server or service: how long --wait waits; of a machine: how long the command waits (default: 2m)",
-        "--deadline");
+        spec, "TIME", "the timeout of --wait, or of 'undrain machine' (default: 2m)", "--deadline");
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example(
+            "Put a server back into service, and wait until it gets clients",
+            "sluice undrain server 192.0.2.21 --wait"),
+        new Example("Let this director take its VIPs back", "sluice undrain director"));
   }
 
   @Override

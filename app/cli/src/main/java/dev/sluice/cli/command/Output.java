@@ -16,7 +16,7 @@ public enum Output {
         OptionSpec.builder("-o", "--output")
             .type(String.class)
             .paramLabel("FORM")
-            .description("table, wide or json (default: table)")
+            .description("the output format: table, wide or json (default: table)")
             .build());
     spec.addOption(
         OptionSpec.builder("--json")

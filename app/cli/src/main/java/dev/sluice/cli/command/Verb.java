@@ -2,6 +2,7 @@ package dev.sluice.cli.command;
 
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.daemon.process.RuntimeOwner;
+import java.util.List;
 import java.util.OptionalInt;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
@@ -9,12 +10,31 @@ import picocli.CommandLine.ParseResult;
 /** One verb of {@code sluice}. */
 public interface Verb {
   /**
-   * Declares its options. {@code --help} and {@code --runtime-dir} are every verb's and need no
-   * mention.
+   * Declares the arguments, options and help texts, from which the help, the man page, the manual
+   * and shell completion are generated. Each string of the description and the footer is a
+   * paragraph. An argument that takes fixed words lists them as its completion candidates. The
+   * options that all verbs share are added by the caller.
    *
    * @param spec named already
    */
   void declare(CommandSpec spec);
+
+  /** The examples for the help, the man page and the manual, with the most common use first. */
+  default List<Example> examples() {
+    return List.of();
+  }
+
+  /**
+   * An example of a command.
+   *
+   * @param purpose what the example does, as a sentence without a full stop
+   * @param commands the shell commands, each on one line
+   */
+  record Example(String purpose, List<String> commands) {
+    public Example(String purpose, String... commands) {
+      this(purpose, List.of(commands));
+    }
+  }
 
   /**
    * Does it.

@@ -67,7 +67,7 @@ public final class Watch {
             .type(String.class)
             .arity("0..1")
             .paramLabel("TIME")
-            .description("print again on every change, at most once a second (or --watch=5s)")
+            .description("print again on every change, at most once a second or once per TIME")
             .preprocessor((words, _, _, how) -> {
               // In 'get --watch services' the next word is none of ours.
               if (" ".equals(how.get("separator"))) {

@@ -4,6 +4,7 @@ import dev.sluice.announce.router.RouterConfig;
 import dev.sluice.api.ExitCode;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Verb;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -12,6 +13,8 @@ import picocli.CommandLine.ParseResult;
 
 /** {@code sluice announce-config bird|frr}: the routing daemon's part of {@code announce}. */
 public final class AnnounceConfigVerb implements Verb {
+  private static final List<String> DAEMONS = List.of("bird", "frr");
+
   /** The last one of 32 bits is reserved (RFC 7300). */
   private static final long LAST_AS = 0xffff_fffeL;
 
@@ -27,21 +30,29 @@ public final class AnnounceConfigVerb implements Verb {
             .index("0")
             .arity("1")
             .required(true)
-            .paramLabel("DAEMON")
+            .paramLabel(String.join("|", DAEMONS))
+            .completionCandidates(DAEMONS)
             .type(String.class)
-            .description("bird or frr")
+            .description("the routing daemon")
             .build());
     spec.addOption(
         OptionSpec.builder("--as")
             .paramLabel("NUMBER")
             .type(String.class)
-            .description("frr: the directors' autonomous system, as in 'router bgp NUMBER'")
+            .description("for frr: the directors' AS number, as in 'router bgp NUMBER'")
             .build());
     spec.addOption(
         OptionSpec.builder("--ospf")
             .type(boolean.class)
-            .description("for routers that speak OSPF instead of BGP")
+            .description("use OSPF instead of BGP")
             .build());
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example("Print the lines for bird.conf", "sluice announce-config bird"),
+        new Example("Print the lines for frr.conf", "sluice announce-config frr --as 65001"));
   }
 
   @Override
@@ -49,11 +60,12 @@ public final class AnnounceConfigVerb implements Verb {
     String daemon = line.matchedPositionalValue(0, "");
     String as = line.matchedOptionValue("--as", (String) null);
     if (daemon.equals("bird") && as != null) {
-      throw CommandException.usage("announce-config: BIRD's part has no AS: leave --as out");
+      throw CommandException.usage(
+          "announce-config: the configuration for BIRD needs no AS number; omit --as");
     }
     boolean ospf = line.hasMatchedOption("--ospf");
     if (ospf && as != null) {
-      throw CommandException.usage("announce-config: OSPF has no AS: leave --as out");
+      throw CommandException.usage("announce-config: OSPF needs no AS number; omit --as");
     }
     String text =
         switch (daemon) {
@@ -74,7 +86,8 @@ public final class AnnounceConfigVerb implements Verb {
     long number = as != null && as.matches("[0-9]{1,10}") ? Long.parseLong(as) : 0;
     if (number < 1 || number > LAST_AS) {
       throw CommandException.usage(
-          "announce-config: frr needs --as NUMBER, that of 'router bgp' in frr.conf, from 1 to "
+          "announce-config: frr needs --as with the number from 'router bgp' in frr.conf,"
+              + " from 1 to "
               + LAST_AS);
     }
     return number;

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -26,19 +27,20 @@ public final class ApplyVerb implements Verb {
         .description(
             "Activates FILE and installs it as the daemon's configuration file. The"
                 + " previous file is kept next to it, and 'sluice rollback' restores it.",
-            "With --confirm, FILE is only activated on trial: after that time the previous"
-                + " configuration returns, unless you repeat the command without --confirm. A"
-                + " change that locks you out therefore undoes itself. A reload or restart also"
-                + " ends the trial.",
-            "With --all, FILE and its includes go to every director of its cluster block. Each"
-                + " checks it; then the backups and at last the master try it. If a new or changed"
-                + " server fails its check, a critical problem appears, or a service loses most of its"
-                + " clients, all roll back. Services with too little traffic are listed as not verified.")
+            "With --all, FILE and its included files are copied to every director of its"
+                + " cluster block. Each director checks the files. Then they are activated on"
+                + " trial, first on the backups and last on the master. All directors roll back"
+                + " if a new or changed server fails its health check, if a critical problem"
+                + " appears, or if a service loses most of its clients. Services with too little"
+                + " traffic are listed as not verified.",
+            "With --confirm, FILE is only activated on trial. After the given time the"
+                + " previous configuration returns, unless you repeat the command without"
+                + " --confirm. A change that locks you out therefore undoes itself. A reload or"
+                + " restart also ends the trial.")
         .footer(
-            "",
-            "Exit status 1: the file was refused, and the previous configuration stays"
-                + " active.",
-            "With --all, 3: the trial failed and was rolled back.");
+            "The exit status is 1 if the file was refused. The previous configuration then"
+                + " stays active. With --all, the exit status is 3 if the trial failed and was"
+                + " rolled back.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
@@ -46,7 +48,8 @@ public final class ApplyVerb implements Verb {
             .paramLabel("FILE")
             .type(String.class)
             .description(
-                "a keepalived.conf; without --all, its includes are relative to the current file")
+                "the new configuration file; without --all, its include paths are relative to"
+                    + " the daemon's current file")
             .build());
     spec.addOption(
         OptionSpec.builder("--confirm")
@@ -58,22 +61,38 @@ public final class ApplyVerb implements Verb {
         OptionSpec.builder("--force")
             .type(boolean.class)
             .description(
-                "apply even if an error removes something that runs, or nothing would remain;"
-                    + " with --all also past edits by hand and failed trials, and without"
-                    + " unreachable directors, for which --skip is safer")
+                "apply the file even if an error in it would remove a running instance, service"
+                    + " or server, or if nothing would be left running; with --all, also overwrite"
+                    + " manual edits, ignore a failed trial, and leave out unreachable directors"
+                    + " (--skip is safer for that)")
             .build());
     spec.addOption(
         OptionSpec.builder("--from")
             .paramLabel("NAME")
             .type(String.class)
             .description(
-                "instead of FILE: fetch the active files of this director through ssh, and apply"
-                    + " them as --all does; for a director that has missed a change")
+                "instead of FILE: fetch the active files from director NAME through ssh, and"
+                    + " apply them as --all does; use it on a director that has missed a change")
             .build());
     RolloutCall.declare(spec);
     RolloutCall.declareClientOptions(spec);
     spec.addOption(OptionSpec.builder("--agent").type(boolean.class).hidden(true).build());
     Output.declare(spec);
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example(
+            "Activate a file on all directors of its cluster block",
+            "sluice apply sluice.conf --all"),
+        new Example(
+            "Only show what would change on each director",
+            "sluice apply sluice.conf --all --dry-run"),
+        new Example(
+            "Try a file on this director for one minute, and then keep it",
+            "sluice apply sluice.conf --confirm 60s",
+            "sluice apply sluice.conf"));
   }
 
   @Override

@@ -34,14 +34,13 @@ public final class CheckVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Checks a configuration as the daemon would read it, and reports each problem"
-                + " with its position and a fix.")
+            "Checks a configuration file as the daemon would read it, and reports each"
+                + " problem with its position and a fix.")
         .footer(
-            "",
-            "Exit codes are keepalived's: 0 valid, 2 a keyword lacks its parameter, 4 a"
-                + " file or an interface",
-            "is missing, 5 any other error, 6 scripts without script security, or no"
-                + " configuration at all.");
+            "The exit status is the same as that of 'keepalived -t': 0 if the file is"
+                + " valid, 2 if a keyword lacks its parameter, 4 if a file or an interface is"
+                + " missing, 5 for any other error, and 6 for scripts without script security or"
+                + " if there is no configuration at all.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
@@ -49,7 +48,7 @@ public final class CheckVerb implements Verb {
             .required(false)
             .paramLabel("FILE")
             .type(String.class)
-            .description("a keepalived.conf")
+            .description("the configuration file")
             .build());
     spec.addOption(
         OptionSpec.builder("--explain")
@@ -69,7 +68,8 @@ public final class CheckVerb implements Verb {
             .paramLabel("NAME")
             .type(String.class)
             .description(
-                "check a file with a cluster block as this director reads it, on any machine")
+                "check the file as this director of its cluster block would read it; works on"
+                    + " any machine")
             .build());
     spec.addOption(
         OptionSpec.builder("--expand")
@@ -82,7 +82,8 @@ public final class CheckVerb implements Verb {
             .paramLabel("KIND")
             .type(String.class)
             .description(
-                "ipvs: also report what the kernel's IPVS does not support (default: lvs_plane)")
+                "the data plane to check for; with ipvs, also report what IPVS does not support"
+                    + " (default: the file's lvs_plane)")
             .build());
     spec.addOption(
         OptionSpec.builder("--strict")
@@ -90,6 +91,13 @@ public final class CheckVerb implements Verb {
             .description("also fail on sluice's own warnings, with status 5")
             .build());
     Output.declare(spec);
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example("Check a file", "sluice check /etc/sluice/sluice.conf"),
+        new Example("Look up a keyword", "sluice check --explain lb_kind"));
   }
 
   @Override

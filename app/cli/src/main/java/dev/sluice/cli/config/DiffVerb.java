@@ -13,6 +13,7 @@ import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.rollout.OfferedIncludes;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -24,16 +25,16 @@ public final class DiffVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Shows what a configuration file would change compared with the running"
+            "Shows what a configuration file would change, compared with the running"
                 + " configuration.",
-            "Without FILE, it compares the daemon's own file as it is on disk now.",
-            "If FILE has a cluster block and its includes are beside it, they are read there, as"
-                + " by 'apply --all'. Otherwise they are read beside the daemon's file.")
+            "If FILE has a cluster block, and its included files are in its own directory,"
+                + " they are read from there, as 'apply --all' does. Otherwise they are read from"
+                + " the directory of the daemon's file.")
         .footer(
-            "",
-            "Exit status 0: nothing would change; 3: something would; 1: the daemon would refuse"
-                + " the file.",
-            "With --peer, 0: all peers have the same services; 3: one differs; 1: one cannot be compared.");
+            "The exit status is 0 if nothing would change, 3 if something would change, and"
+                + " 1 if the daemon would refuse the file.",
+            "With --peer, it is 0 if all peers have the same services, 3 if a peer differs,"
+                + " and 1 if a peer cannot be compared.");
     spec.addOption(
         OptionSpec.builder("--peer")
             .type(boolean.class)
@@ -46,9 +47,17 @@ public final class DiffVerb implements Verb {
             .required(false)
             .paramLabel("FILE")
             .type(String.class)
-            .description("a keepalived.conf")
+            .description(
+                "the file to compare (default: the daemon's own file, as it is on disk now)")
             .build());
     Output.declare(spec);
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example("Show what a new file would change", "sluice diff sluice.conf"),
+        new Example("Check that all directors run the same services", "sluice diff --peer"));
   }
 
   @Override
@@ -57,7 +66,8 @@ public final class DiffVerb implements Verb {
     String file = line.matchedPositionalValue(0, (String) null);
     if (line.hasMatchedOption("--peer")) {
       if (file != null) {
-        throw CommandException.usage("--peer compares what runs, and takes no FILE");
+        throw CommandException.usage(
+            "--peer compares the running services, so it cannot be combined with FILE");
       }
       return comparePeers(output, context);
     }

@@ -18,6 +18,7 @@ import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -30,9 +31,9 @@ public final class FmtVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Prints a configuration with one statement per line and indented blocks."
+            "Prints a configuration file with one statement per line and indented blocks."
                 + " Comments are kept, and the meaning does not change.")
-        .footer("", "Exit codes: 0 done, 1 failed, 3 with --check: the file is not formatted.");
+        .footer("With --check, the exit status is 3 if the file is not formatted.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
@@ -40,7 +41,7 @@ public final class FmtVerb implements Verb {
             .required(true)
             .paramLabel("FILE")
             .type(String.class)
-            .description("a keepalived.conf")
+            .description("the configuration file")
             .build());
     spec.addOption(
         OptionSpec.builder("-w", "--write")
@@ -50,8 +51,13 @@ public final class FmtVerb implements Verb {
     spec.addOption(
         OptionSpec.builder("--check")
             .type(boolean.class)
-            .description("print nothing; the exit code says whether the file is formatted")
+            .description("print nothing; the exit status shows whether the file is formatted")
             .build());
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(new Example("Format a file in place", "sluice fmt -w sluice.conf"));
   }
 
   @Override

@@ -7,6 +7,7 @@ import dev.sluice.cli.command.Verb;
 import dev.sluice.config.model.check.Checker;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -25,18 +26,31 @@ public final class GenhashVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Fetches a page as a health check does and prints the MD5 of its body, as"
-                + " keepalived's genhash does: the value for 'digest' in a url block.");
+            "Fetches a page as a health check does, and prints the MD5 hash of its body,"
+                + " like keepalived's genhash. Use the hash as the 'digest' of a url block.");
     option(spec, "ADDRESS", "the real server's address", "-s", "--server");
-    option(spec, "PORT", "its port (default: 80, or 443 with -S)", "-p", "--port");
-    option(spec, "PATH", "the page; /", "-u", "--url");
-    option(spec, "NAME", "Host header", "-V", "--use-virtualhost");
-    option(spec, "VERSION", "1.0, 1.0c (with Connection: close) or 1.1", "-P", "--protocol");
+    option(spec, "PORT", "the server's port (default: 80, or 443 with -S)", "-p", "--port");
+    option(spec, "PATH", "the path of the page (default: /)", "-u", "--url");
+    option(spec, "NAME", "the value of the Host header", "-V", "--use-virtualhost");
+    option(
+        spec,
+        "VERSION",
+        "the HTTP version: 1.0, 1.0c (with Connection: close) or 1.1",
+        "-P",
+        "--protocol");
     option(spec, "SECONDS", "timeout in seconds (default: 5)", "-t", "--timeout");
     option(spec, "MARK", "firewall mark of the connection", "-m", "--fwmark");
-    flag(spec, "over TLS", "-S", "--use-ssl");
+    flag(spec, "connect with TLS", "-S", "--use-ssl");
     flag(spec, "send the virtual host in the TLS handshake (SNI)", "-I", "--use-sni");
     flag(spec, "print details of the response to stderr", "-v", "--verbose");
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example(
+            "Compute the digest of a server's health page",
+            "sluice genhash -s 192.0.2.21 -p 80 -u /health"));
   }
 
   private static void option(CommandSpec spec, String label, String what, String... names) {
@@ -52,7 +66,7 @@ public final class GenhashVerb implements Verb {
   public int run(ParseResult line, Context context) {
     String server = line.matchedOptionValue("-s", (String) null);
     if (server == null) {
-      throw CommandException.usage("genhash: which server? -s ADDRESS");
+      throw CommandException.usage("genhash: -s ADDRESS is required");
     }
     boolean tls = line.hasMatchedOption("-S");
     var to =
@@ -121,6 +135,6 @@ public final class GenhashVerb implements Verb {
       // reported below
     }
     throw CommandException.usage(
-        "genhash: " + option + " " + text + ": a number from " + from + " to " + to);
+        "genhash: " + option + " " + text + ": expected a number from " + from + " to " + to);
   }
 }

@@ -2,6 +2,7 @@ package dev.sluice.cli.config;
 
 import dev.sluice.api.ExitCode;
 import dev.sluice.cli.command.Verb;
+import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -42,8 +43,15 @@ public final class KubernetesConfigVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Prints the manifest of a service account with the least rights that the block 'kubernetes' needs,"
-                + " and of its token, for 'kubectl apply -f -'. It needs no daemon.");
+            "Prints a Kubernetes manifest with a service account and its token. The account"
+                + " has only the permissions that the 'kubernetes' block needs. The command needs"
+                + " no running daemon.");
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example("Create the service account", "sluice kubernetes-config | kubectl apply -f -"));
   }
 
   @Override

@@ -26,25 +26,36 @@ public final class ReloadVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Makes the running daemon reread its configuration, as SIGHUP does, waits"
-                + " until it is active,",
-            "and prints what changed. Everything else is left untouched.")
+            "Makes the daemon on this director read its configuration file again, as SIGHUP"
+                + " does. The command waits until the file is active, and prints what has"
+                + " changed. Unchanged parts keep running undisturbed.",
+            "To change all directors of a cluster block, use 'sluice apply FILE --all'"
+                + " instead.")
         .footer(
-            "",
-            "Exit status 1: the file was refused, and the previous configuration stays"
-                + " active.");
+            "The exit status is 1 if the file was refused. The previous configuration then"
+                + " stays active.");
     spec.addOption(
         OptionSpec.builder("--force")
             .type(boolean.class)
             .description(
-                "apply even if an error removes something that runs, or nothing would remain")
+                "apply the file even if an error in it would remove a running instance, service"
+                    + " or server, or if nothing would be left running")
             .build());
     spec.addOption(
         OptionSpec.builder("--dry-run")
             .type(boolean.class)
-            .description("only report whether the daemon would take the file")
+            .description("only report whether the daemon would accept the file")
             .build());
     Output.declare(spec);
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example(
+            "Test whether the daemon would accept its edited file, and then activate the" + " file",
+            "sluice reload --dry-run",
+            "sluice reload"));
   }
 
   @Override

@@ -13,6 +13,7 @@ import dev.sluice.cli.rollout.RolloutCall;
 import dev.sluice.daemon.reload.ConfigurationPlace;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -24,20 +25,24 @@ public final class RollbackVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Ends a trial ('apply --confirm') and restores the previous configuration.",
-            "Without a trial, it restores the previously active configuration file, even"
-                + " after an edit in place, a reload or a restart. A second rollback undoes the"
-                + " first.",
-            "The replaced file is kept as FILE.previous.",
-            "With --all, it undoes the last 'apply --all' on every director, includes too, with the"
-                + " same checks and trial, except that a loss of clients does not stop it. Repeating it changes nothing more.")
+            "Restores the previous configuration. If a file is on trial after 'apply"
+                + " --confirm', the command ends the trial.",
+            "Otherwise it restores the configuration file that was active before the"
+                + " current one. This also works after you have edited the file in place, and"
+                + " after a reload or a restart. The replaced file is kept as FILE.previous, so a"
+                + " second rollback undoes the first.",
+            "With --all, it undoes the last 'apply --all' on every director, with the"
+                + " included files. It runs the same checks and trial as 'apply --all', except"
+                + " that a loss of clients does not stop it. A second 'rollback --all' has no"
+                + " further effect.")
         .footer(
-            "", "Exit status 3: there is nothing to roll back to, or the trial of --all failed.");
+            "The exit status is 3 if there is nothing to roll back to, or if the trial of"
+                + " --all has failed.");
     RolloutCall.declare(spec);
     spec.addOption(
         OptionSpec.builder("--force")
             .type(boolean.class)
-            .description("with --all: as for 'apply --all'")
+            .description("with --all: override the same safeguards as 'apply --all --force'")
             .build());
     spec.addPositional(
         PositionalParamSpec.builder()
@@ -47,9 +52,16 @@ public final class RollbackVerb implements Verb {
             .paramLabel("FILE")
             .type(String.class)
             .description(
-                "with --all on a machine that is no director: a file that names the directors")
+                "with --all: a file whose cluster block lists the directors, if this machine is"
+                    + " not one of them")
             .build());
     Output.declare(spec);
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example("Undo the last 'apply --all' on all directors", "sluice rollback --all"));
   }
 
   @Override

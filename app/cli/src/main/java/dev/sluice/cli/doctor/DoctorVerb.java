@@ -38,12 +38,12 @@ public final class DoctorVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Checks this machine as a director: kernel, devices, sysctls, permissions,"
-                + " conflicting daemons. Each line is ok, warn or"
-                + " fail, with the command that fixes it. Changes nothing. Exit code 3 if"
-                + " anything fails. Without"
-                + " a file it uses the running daemon's configuration, and checks that the"
-                + " installed service is running.");
+            "Checks whether this machine can work as a director: its kernel, interfaces,"
+                + " sysctls, permissions and conflicting daemons. Each result is ok, warn or"
+                + " fail, and comes with the command that fixes it. The command changes nothing.",
+            "Without -f, it uses the configuration of the running daemon, and checks that"
+                + " the installed service is running.")
+        .footer("The exit status is 3 if any check fails.");
     spec.addOption(
         OptionSpec.builder("-f", "--use-file")
             .type(String.class)
@@ -52,6 +52,15 @@ public final class DoctorVerb implements Verb {
                 "check against this configuration: its interfaces, VIPs, router IDs and scripts")
             .build());
     Output.declare(spec);
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example("Check this director", "sluice doctor"),
+        new Example(
+            "Check this machine against a file that is not active yet",
+            "sluice doctor -f sluice.conf"));
   }
 
   @Override

@@ -48,7 +48,8 @@ public final class DirectorCall {
         OptionSpec.builder(FORCE)
             .type(boolean.class)
             .description(
-                "director, machine, site: proceed even if the others are not ready, and report what breaks")
+                "for a director, machine or site: proceed even if the other directors are not"
+                    + " ready, and report what breaks")
             .build());
   }
 

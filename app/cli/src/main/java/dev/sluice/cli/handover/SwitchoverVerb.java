@@ -9,6 +9,7 @@ import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
+import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -22,17 +23,19 @@ public final class SwitchoverVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Moves the virtual addresses of an instance and its sync group to another"
-                + " director, and waits until that director holds them.",
-            "It first asks that director over connection_sync, and refuses if it is not"
-                + " ready, cannot forward, or lacks a quorum or a server that has connections"
-                + " here.",
-            "Connections to a virtual_server continue. Connections that end on this machine, such"
-                + " as a proxy's, break; with track_program they are reset, and the command says"
-                + " how many.",
-            "Afterwards this director stays on standby and does not preempt, whatever the"
-                + " priorities, until --back or until no other director is MASTER.")
-        .footer("", "Exit status 3: it was refused, and nothing has changed.");
+            "Moves the VIPs of one VRRP instance and its sync group to another director,"
+                + " and waits until that director has them. To move all instances, use 'sluice"
+                + " drain director'.",
+            "The command first asks the other director through connection sync. It is"
+                + " refused if that director is not ready, cannot forward, has no quorum, or"
+                + " lacks a server that has connections here.",
+            "Connections to a virtual_server continue. Connections that end on this"
+                + " machine, such as those of a proxy, break. With track_program they are reset,"
+                + " and the command prints their number.",
+            "Afterwards the instance is drained on this director: it does not preempt,"
+                + " whatever the priorities are, until you use --back or until no other director"
+                + " is MASTER.")
+        .footer("If the command is refused, nothing changes, and the exit status is 3.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
@@ -46,9 +49,9 @@ public final class SwitchoverVerb implements Verb {
         OptionSpec.builder("--to")
             .paramLabel("NODE")
             .type(String.class)
-            .description("only if this director (address or host name) would take over")
+            .description("proceed only if NODE (an address or host name) would become the master")
             .build());
-    flag(spec, "--back", "leave standby, and preempt if our priority is higher");
+    flag(spec, "--back", "undo the switchover: this director preempts if its priority is higher");
     flag(
         spec,
         "--force",
@@ -56,6 +59,14 @@ public final class SwitchoverVerb implements Verb {
             + " report what breaks");
     flag(spec, "--dry-run", "only report whether it would succeed, and what would break");
     Output.declare(spec);
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example(
+            "Move the VIPs of the instance web to another director", "sluice switchover web"),
+        new Example("Move them back", "sluice switchover web --back"));
   }
 
   private static void flag(CommandSpec spec, String name, String text) {

@@ -36,23 +36,10 @@ public final class InitVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Writes one configuration file for all directors, creates their key unless it exists,"
-                + " runs 'sluice doctor', and prints the remaining steps. It activates nothing.",
-            "On a terminal, it asks for what the options leave open.")
-        .footer(
-            "",
-            "Example:",
-            "  sluice init --director lb1=192.0.2.11 --director lb2=192.0.2.12 \\",
-            "    --vip 192.0.2.10 --server 192.0.2.21 --server 192.0.2.22",
-            "For nginx on the directors themselves, so that both serve:",
-            "  sluice init --director lb1=192.0.2.11 --director lb2=192.0.2.12 \\",
-            "    --vip 192.0.2.10 --server 192.0.2.11 --server 192.0.2.12",
-            "For a floating IP that follows a running nginx:",
-            "  sluice init --director lb1=192.0.2.11 --director lb2=192.0.2.12 \\",
-            "    --vip 192.0.2.10 --program nginx --port 80",
-            "For a VIP alone, to which you add your own track_script or notify script:",
-            "  sluice init --director lb1=192.0.2.11 --director lb2=192.0.2.12 \\",
-            "    --vip 192.0.2.10");
+            "Writes one configuration file for all directors, creates their shared key"
+                + " unless it exists, runs 'sluice doctor', and prints the remaining steps. The"
+                + " command activates nothing.",
+            "On a terminal, it asks for the values that you have not given as options.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
@@ -81,6 +68,28 @@ public final class InitVerb implements Verb {
             .type(boolean.class)
             .description("replace FILE if it exists; a key is never replaced")
             .build());
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example("Create the file by answering questions", "sluice init"),
+        new Example(
+            "Balance over two real servers",
+            "sluice init --director lb1=192.0.2.11 --director lb2=192.0.2.12 --vip"
+                + " 192.0.2.10 --server 192.0.2.21 --server 192.0.2.22"),
+        new Example(
+            "Balance over nginx on the directors themselves, so that both serve clients",
+            "sluice init --director lb1=192.0.2.11 --director lb2=192.0.2.12 --vip"
+                + " 192.0.2.10 --server 192.0.2.11 --server 192.0.2.12"),
+        new Example(
+            "Keep the VIP on a director where nginx is running",
+            "sluice init --director lb1=192.0.2.11 --director lb2=192.0.2.12 --vip"
+                + " 192.0.2.10 --program nginx --port 80"),
+        new Example(
+            "Create only a VIP, to which you add your own track_script or notify script",
+            "sluice init --director lb1=192.0.2.11 --director lb2=192.0.2.12 --vip"
+                + " 192.0.2.10"));
   }
 
   private static void option(CommandSpec spec, String name, String label, String description) {

@@ -21,23 +21,27 @@ import picocli.CommandLine.ParseResult;
 
 /** {@code sluice realserver add|remove VIP…}. */
 public final class RealServerVerb implements Verb {
+  private static final List<String> ACTIONS = List.of("add", "remove", "script");
+
   @Override
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Sets this machine up to serve a VIP behind a director (direct routing or"
-                + " tunnel): the VIP is added to lo as a host"
-                + " address and hidden from ARP. Needs no daemon. 'remove' undoes it.",
-            "'script' changes nothing, and prints shell commands that set up a server without sluice"
-                + " for direct routing, now and at every boot. They need systemd.");
+            "Sets up this machine as a real server for direct routing or tunneling. 'add'"
+                + " puts the VIP on lo as a host address, and hides it from ARP. 'remove' undoes"
+                + " that. The command needs no running daemon.",
+            "'script' changes nothing. It prints shell commands that set up a server for"
+                + " direct routing, now and at every boot. That server needs systemd, but not"
+                + " sluice.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
             .arity("1")
             .required(true)
-            .paramLabel("add|remove|script")
+            .paramLabel(String.join("|", ACTIONS))
+            .completionCandidates(ACTIONS)
             .type(String.class)
-            .description("add, remove or script")
+            .description("add the VIP, remove it, or print a setup script")
             .build());
     spec.addPositional(
         PositionalParamSpec.builder()
@@ -56,11 +60,15 @@ public final class RealServerVerb implements Verb {
             .type(List.class)
             .auxiliaryTypes(String.class)
             .description(
-                "do not refuse clients while nothing listens on these TCP ports (80,443), so that"
-                    + " redispatch gives them another server; needs nft. The list replaces the"
-                    + " previous one, and 'none' removes only this rule")
+                "drop the TCP resets that this server sends while nothing listens on these"
+                    + " ports (such as 80,443), so that redispatch can send the clients to another"
+                    + " server; needs nft. The list replaces the previous list, and 'none' removes"
+                    + " only this rule")
             .build());
-    flag(spec, "--persist", "repeat at every boot, with a systemd unit or an ifupdown hook");
+    flag(
+        spec,
+        "--persist",
+        "repeat the setup at every boot, with a systemd unit or an ifupdown hook");
     spec.addOption(
         OptionSpec.builder("--root")
             .paramLabel("DIR")
@@ -69,6 +77,17 @@ public final class RealServerVerb implements Verb {
                 "write only the files of --persist, into the image mounted at DIR; this"
                     + " machine is not changed")
             .build());
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example(
+            "Set up this server for a VIP, now and at every boot",
+            "sluice realserver add 192.0.2.10 --persist"),
+        new Example(
+            "Print the commands for a server that does not have sluice",
+            "sluice realserver script 192.0.2.10"));
   }
 
   private static void flag(CommandSpec spec, String name, String description) {
@@ -91,7 +110,7 @@ public final class RealServerVerb implements Verb {
           .forEach(vip -> context.terminal().out().print(ServerScript.of(vip, silentPorts)));
       return ExitCode.OK;
     }
-    if (!action.equals("add") && !action.equals("remove")) {
+    if (!ACTIONS.contains(action)) {
       throw CommandException.usage(
           "realserver: expected 'add', 'remove' or 'script', not '" + action + "'");
     }

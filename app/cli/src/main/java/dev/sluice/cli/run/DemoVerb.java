@@ -19,21 +19,22 @@ public final class DemoVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Builds a whole cluster on this machine out of network namespaces, with real daemons"
-                + " and real packets:"
-                + " two directors share a VIP and balance over three web servers; a web server dies, the"
-                + " master dies, both"
-                + " come back. Needs root; leaves nothing behind. The exit code is 0 only if all steps passed."
-                + " With -o json, it prints a report that holds no name or address of this machine.");
+            "Builds a cluster in network namespaces on this machine, with real daemons and"
+                + " real packets. Two directors share a VIP and balance over three web servers. A"
+                + " web server fails, the master fails, and both come back.",
+            "The demo needs root, and removes everything that it creates. With -o json, it"
+ + " prints a report that contains no name or address of this machine.")
+        .footer("The exit status is 0 only if every step has succeeded.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
             .arity("0..1")
-            .paramLabel("nginx|sites|kubernetes")
+            .paramLabel(String.join("|", Demo.SCENARIOS))
+            .completionCandidates(Demo.SCENARIOS)
             .type(String.class)
             .description(
-                "another scenario: two nginx proxies that share a VIP in two ways, two sites behind"
-                    + " BIRD routers that fail over to each other, or a Kubernetes cluster")
+                "run another scenario: two nginx proxies that share a VIP, two sites that fail"
+                    + " over to each other behind BIRD routers, or a Kubernetes cluster")
             .build());
     spec.addOption(
         OptionSpec.builder("--hold")
@@ -43,9 +44,18 @@ public final class DemoVerb implements Verb {
     spec.addOption(
         OptionSpec.builder("--web")
             .type(boolean.class)
-            .description("show it on the dashboard; with --hold the network stays up")
+            .description(
+                "show the demo on the dashboard, which only the default scenario can do; with"
+                    + " --hold, the network stays up")
             .build());
     Output.declare(spec);
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example("Watch a failover in the terminal", "sluice demo"),
+        new Example("Watch it on the dashboard", "sluice demo --web"));
   }
 
   @Override

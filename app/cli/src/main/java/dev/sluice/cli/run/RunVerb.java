@@ -18,26 +18,32 @@ public final class RunVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Runs the daemon in the foreground and logs to standard error. 'sluice reload'"
-                + " or SIGHUP rereads",
-            "the configuration; 'sluice stop' or SIGTERM stops it. Without a file it"
-                + " starts empty.")
+            "Runs the daemon in the foreground, and logs to standard error. 'sluice reload'"
+                + " or SIGHUP reloads the configuration, and 'sluice stop' or SIGTERM stops the"
+                + " daemon. Without a file, the daemon starts with an empty configuration.",
+            "An error in the file prevents the start only if keepalived would not start"
+                + " either. A reload is stricter: if it refuses the file, the running"
+                + " configuration stays active.")
         .footer(
-            "",
-            "A faulty configuration prevents a start only where keepalived would not start either.",
-            "A reload is stricter: if it refuses the file, the running configuration stays active.",
-            "Exit status 3: a conflicting daemon is running; the message names it.");
-    text(spec, "the configuration: an unmodified keepalived.conf", "FILE", "-f", "--use-file");
+            "The exit status is 3 if a conflicting daemon is running. The message names"
+                + " that daemon.");
     text(
         spec,
-        "auto, xdp, ipvs or none (default: lvs_plane, else auto, which uses xdp and"
-            + " falls back to the kernel's IPVS if BPF is missing, too old or forbidden)",
+        "the configuration file, which may be an unmodified keepalived.conf",
+        "FILE",
+        "-f",
+        "--use-file");
+    text(
+        spec,
+        "the data plane: auto, xdp (eBPF), ipvs or none (default: the file's lvs_plane,"
+            + " or else auto, which uses eBPF and falls back to IPVS if eBPF is missing, too"
+            + " old or forbidden)",
         "KIND",
         "--plane");
     text(
         spec,
-        "auto, native, generic or tc (default: auto, which is tc except on the interfaces"
-            + " of native_xdp)",
+        "where the eBPF programs attach: auto, native, generic or tc (default: auto,"
+            + " which is tc except on the interfaces of native_xdp)",
         "MODE",
         "--xdp-mode");
     text(spec, "error, warning, info or debug (default: info)", "LEVEL", "--log-level");
@@ -51,15 +57,22 @@ public final class RunVerb implements Verb {
         "--config-id");
     text(
         spec,
-        "serve HTTP at this address, like the api block: 127.0.0.1:9180",
+        "serve HTTP at this address, such as 127.0.0.1:9180, as the api block does",
         "ADDRESS:PORT",
         "--api");
-    flag(spec, "VRRP only", "-P", "--vrrp");
-    flag(spec, "virtual servers and health checks only", "-C", "--check");
+    flag(spec, "run only VRRP", "-P", "--vrrp");
+    flag(spec, "run only virtual servers and health checks", "-C", "--check");
     flag(spec, "log details; given twice, the same as --log-level debug", "-D", "--log-detail");
     // keepalived's -n and -l say what run does anyway.
     spec.addOption(hidden("-n", "--dont-fork"));
     spec.addOption(hidden("-l", "--log-console"));
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example(
+            "Run the daemon with a configuration file", "sluice run -f /etc/sluice/sluice.conf"));
   }
 
   private static void text(CommandSpec spec, String description, String label, String... names) {

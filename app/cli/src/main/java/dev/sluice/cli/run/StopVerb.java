@@ -35,10 +35,10 @@ public final class StopVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Stops the running daemon, as SIGTERM does: it leaves MASTER and removes its"
-                + " addresses",
-            "and services. With connection sync it first hands over to a peer, for at most 3 s.",
-            "Waits until the process has exited.");
+            "Stops the running daemon, as SIGTERM does, and waits until the process has"
+                + " exited. The daemon releases its VIPs and removes its services. With"
+                + " connection sync, it first moves its clients to another director, which takes"
+                + " at most 3 s.");
     Output.declare(spec);
   }
 

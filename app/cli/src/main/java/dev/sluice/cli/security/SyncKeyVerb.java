@@ -7,6 +7,7 @@ import dev.sluice.cli.command.Verb;
 import dev.sluice.sync.key.KeyChange;
 import dev.sluice.sync.key.KeyFileException;
 import java.nio.file.Path;
+import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -25,19 +26,14 @@ public final class SyncKeyVerb implements Verb {
     spec.usageMessage()
         .description(
             "Creates the key file with which directors authenticate each other for"
-                + " connection sync ('key FILE' in the connection_sync block). Copy the same"
-                + " file to every director. It never expires.")
+                + " connection sync. The line 'key FILE' in the cluster or connection_sync block"
+                + " names the file. Every director needs the same file, and the key never"
+                + " expires.",
+            "'apply --all' copies the file to the directors of a cluster block. For any"
+                + " other director, copy the file yourself and reload.")
         .footer(
-            "",
-            "To rotate the key without interrupting connection sync:",
-            "  1. sluice sync-key --add FILE",
-            "  2. sluice apply /etc/sluice/sluice.conf --all",
-            "  3. sluice sync-key --drop-old FILE",
-            "  4. sluice apply /etc/sluice/sluice.conf --all",
-            "Directors outside the cluster block need a copy of FILE and a reload instead of"
-                + " steps 2 and 4.",
-            "",
-            "The file is PKCS #12 with the password 'sluice'; only its file mode protects it.");
+            "The file is in PKCS #12 format with the password 'sluice', so only its file"
+                + " mode protects it.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
@@ -54,6 +50,18 @@ public final class SyncKeyVerb implements Verb {
             .build());
     spec.addOption(
         OptionSpec.builder(DROP_OLD).type(boolean.class).description("remove the old key").build());
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example("Create a key", "sluice sync-key /etc/sluice/sync.key"),
+        new Example(
+            "Rotate the key without interrupting connection sync",
+            "sluice sync-key --add /etc/sluice/sync.key",
+            "sluice apply /etc/sluice/sluice.conf --all",
+            "sluice sync-key --drop-old /etc/sluice/sync.key",
+            "sluice apply /etc/sluice/sluice.conf --all"));
   }
 
   @Override

@@ -25,7 +25,7 @@ import picocli.CommandLine.ParseResult;
 
 /** {@code sluice token create|list|revoke}: who may ask by HTTP. */
 public final class TokenVerb implements Verb {
-  public static final List<String> ACTIONS = List.of("create", "list", "revoke");
+  private static final List<String> ACTIONS = List.of("create", "list", "revoke");
 
   /** The words of the first releases. */
   private static final Map<String, String> ALIASES = Map.of("make", "create", "withdraw", "revoke");
@@ -45,7 +45,8 @@ public final class TokenVerb implements Verb {
             .index("0")
             .arity("1")
             .required(true)
-            .paramLabel("create|list|revoke")
+            .paramLabel(String.join("|", ACTIONS))
+            .completionCandidates(ACTIONS)
             .type(String.class)
             .description("create a token, list all, or revoke one")
             .build());
@@ -63,6 +64,13 @@ public final class TokenVerb implements Verb {
             .description("with create: also allow changes (default: read-only)")
             .build());
     Output.declare(spec);
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example("Create a read-only token", "sluice token create grafana"),
+        new Example("Revoke the token", "sluice token revoke grafana"));
   }
 
   @Override

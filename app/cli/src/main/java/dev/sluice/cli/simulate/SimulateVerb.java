@@ -33,33 +33,37 @@ public final class SimulateVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Simulates failures with the configurations of a group: who is MASTER when, how long nobody is, and which connections are kept, reset or lost. It runs the daemon's own logic on a simulated network and clock: nothing on this machine is touched, and the same command gives the same answer.",
-            "",
-            "Each TCP service gets 10 clients, which send once a second and reconnect every 20 seconds. All files with connection_sync are peers of each other.",
-            "",
-            "One file with a cluster block stands for all its directors, of all sites. --kill, --stop, --start, --freeze and --partition also accept a site's name. With several files, each router is named after its file (a.conf is a), or after its directory if"
-                + " the file names are equal. Instances with the same virtual_router_id and"
-                + " address family form a group; if a router has several, the interface decides."
-                + " Tracked scripts, processes and programs count as healthy. All routers start at 0s"
-                + " unless --start says otherwise.",
-            "",
-            "With --announced, or if the files have an announce block and no"
-                + " vrrp_instance, it simulates announced addresses: checks, route classes, and"
-                + " ECMP routers. Then --kill, --start and --partition also accept a server's"
-                + " address or name; and every fault may have an end: --kill north@30s..60s. --one-way,"
-                + " --fault, --priority, --address, --loss and --delay are for VRRP only.")
+            "Simulates failures with your configuration. It shows which router is MASTER at"
+                + " what time, for how long there is no master, and which connections are kept,"
+                + " reset or lost. It runs the daemon's own logic on a simulated network and"
+                + " clock. Nothing on this machine is changed, and the same command always gives"
+                + " the same result.",
+            "Each TCP service gets 10 clients, which send once a second and reconnect every"
+                + " 20 seconds. All files with connection_sync are peers of each other.",
+            "One file with a cluster block describes all its directors, in all sites."
+                + " --kill, --stop, --start, --freeze and --partition then also accept the name"
+                + " of a site. With several files, each router is named after its file (a.conf is"
+                + " a), or after its directory if the file names are equal. Instances with the"
+                + " same virtual_router_id and address family form a group; if a router has"
+                + " several such instances, the interface decides. Tracked scripts, processes and"
+                + " programs are assumed to be healthy. All routers start at 0s, unless --start"
+                + " gives another time.",
+            "With --announced, or if the files have an announce block and no vrrp_instance,"
+                + " the command simulates announced VIPs, with health checks, route classes and"
+                + " ECMP routers. --kill, --start and --partition then also accept the address or"
+                + " name of a server, and every fault may have an end, as in --kill"
+                + " north@30s..60s. --one-way, --fault, --priority, --address, --loss and --delay"
+                + " are for VRRP only.")
         .footer(
-            "",
-            "A router's address decides between equal priorities. It is --address, else"
-                + " unicast_src_ip or mcast_src_ip, else what the others list as unicast_peer,"
-                + " else 192.0.2.1, 192.0.2.2, ... (fe80::1, ...) in the order of the files.",
-            "",
-            "Exit codes: 0 each instance has one master at the end, 1 failed, 2 bad usage, 3 one"
-                + " has none or several, or an address has. With announced addresses 3 means that clients get no answer at the end, or for longer than it takes to notice while a director could serve them. Broken connections do not change the exit code.",
-            "",
-            "Example: sluice simulate sluice.conf --kill lb1@5s",
-            "Example: sluice simulate a.conf b.conf --kill a@5s --partition a,b@10s..12s",
-            "Example: sluice simulate lb1.conf lb2.conf lb3.conf --runs 1000");
+            "If priorities are equal, the routers' addresses decide. A router's address is"
+                + " the first of these that exists: --address, its unicast_src_ip or"
+                + " mcast_src_ip, the address that the others list as unicast_peer, or 192.0.2.1,"
+                + " 192.0.2.2, ... (fe80::1, ...) in the order of the files.",
+            "The exit status is 3 if an instance or a VIP has no master, or several"
+                + " masters, at the end. With announced VIPs, it is 3 if clients get no answer at"
+                + " the end, or if an outage lasts longer than the detection time although a"
+                + " director could serve the clients. Broken connections do not change the exit"
+                + " status.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0..*")
@@ -69,10 +73,10 @@ public final class SimulateVerb implements Verb {
             .auxiliaryTypes(String.class)
             .description("one file with a cluster block, or the keepalived.conf of each router")
             .build());
-    many(spec, "--kill", "ROUTER@TIME", "power failure, without a last advert (a@5s)");
-    many(spec, "--stop", "ROUTER@TIME", "its daemon stops cleanly and sends priority 0");
-    many(spec, "--start", "ROUTER@TIME", "it starts, or comes back");
-    many(spec, "--freeze", "ROUTER@TIME..TIME", "its daemon freezes and then resumes");
+    many(spec, "--kill", "ROUTER@TIME", "the router loses power, and sends no last advert (a@5s)");
+    many(spec, "--stop", "ROUTER@TIME", "the router's daemon stops cleanly and sends priority 0");
+    many(spec, "--start", "ROUTER@TIME", "the router starts, or comes back");
+    many(spec, "--freeze", "ROUTER@TIME..TIME", "the router's daemon freezes and then resumes");
     many(
         spec,
         "--partition",
@@ -84,7 +88,7 @@ public final class SimulateVerb implements Verb {
         spec,
         "--priority",
         "ROUTER:INSTANCE:CHANGE@TIME",
-        "a tracker adds this to the priority (a:VI_1:-20@4s)");
+        "a tracker adds CHANGE to the priority (a:VI_1:-20@4s)");
     spec.addOption(
         OptionSpec.builder("--announced")
             .description(
@@ -94,17 +98,18 @@ public final class SimulateVerb implements Verb {
         spec,
         "--crash",
         "ROUTER@TIME..TIME",
-        "its daemon crashes; forwarding and address leases remain");
+        "the director's daemon crashes; forwarding continues until its address leases" + " expire");
     many(
         spec,
         "--cut",
         "ROUTER@TIME..TIME",
-        "its uplink to the routers fails; for a site, all uplinks");
+        "the director's uplink fails; for a site, all its uplinks fail");
     many(
         spec,
         "--drain",
         "ROUTER@TIME..TIME",
-        "as 'drain director --force', or 'drain site NAME --force'");
+        "the director or site is drained, as by 'drain director --force' or 'drain site"
+            + " NAME --force'");
     one(spec, "--detect", "TIME", "time until routers detect a silent director (default: 300ms)");
     one(spec, "--runs", "NUMBER", "number of runs with random faults, starting at --seed");
     many(spec, "--address", "ROUTER=ADDRESS", "the address a router sends from");
@@ -113,6 +118,19 @@ public final class SimulateVerb implements Verb {
     one(spec, "--until", "TIME", "end of the simulation (default: when all has settled)");
     one(spec, "--seed", "NUMBER", "random seed for packet loss (default: 1)");
     Output.declare(spec);
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example(
+            "See what happens if lb1 loses power", "sluice simulate sluice.conf --kill lb1@5s"),
+        new Example(
+            "Cut the network between two keepalived routers for 10 seconds",
+            "sluice simulate a.conf b.conf --partition a,b@10s..20s"),
+        new Example(
+            "Try 1000 random sequences of faults on directors that announce their VIPs",
+            "sluice simulate lb1.conf lb2.conf lb3.conf --runs 1000"));
   }
 
   private static void many(CommandSpec spec, String name, String label, String description) {

@@ -27,7 +27,8 @@ public final class ConnectionLogVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Follows the new connections of all services that have a connection_log. With --json it prints the lines of the file.");
+            "Prints new connections as they arrive, for all services that have a"
+                + " connection_log. With --json, the lines are the same as in the log file.");
     Output.declare(spec);
   }
 

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -43,11 +44,18 @@ public final class EventsVerb implements Verb {
             .type(String.class)
             .paramLabel("AGE|ID")
             .description(
-                "only those of the last 30m, 12h or 7d; or after this ID, which wide and json show")
+                "show only events newer than AGE, such as 30m, 12h or 7d, or events after this"
+                    + " ID; -o wide shows the IDs")
             .build());
     spec.addOption(
-        OptionSpec.builder("--no-wait").description("end after the events that there are").build());
+        OptionSpec.builder("--no-wait").description("print the stored events and exit").build());
     Output.declare(spec);
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example("Show what happened in the last hour", "sluice events --since 1h --no-wait"));
   }
 
   @Override

@@ -4,12 +4,14 @@ import dev.sluice.api.override.BlockList;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.KindAlias;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.command.Watch;
 import dev.sluice.linux.Suggestion;
 import java.io.PrintStream;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
@@ -26,6 +28,7 @@ public final class GetVerb implements Verb {
           "trackers",
           "vips",
           "services",
+          "servers",
           "reals",
           "checks",
           "bfd",
@@ -50,22 +53,33 @@ public final class GetVerb implements Verb {
             .paramLabel("OBJECT")
             .type(List.class)
             .auxiliaryTypes(String.class)
-            .description(String.join(", ", OBJECTS))
+            .completionCandidates(OBJECTS)
+            .description(KindAlias.describe(OBJECTS))
             .build());
     Output.declare(spec);
     Watch.declare(spec);
   }
 
   @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example("List all real servers with their state", "sluice get servers"),
+        new Example(
+            "Print the VRRP instances and the peers as JSON", "sluice get instances peers --json"));
+  }
+
+  @Override
   public int run(ParseResult line, Context context) {
-    List<String> objects = line.matchedPositionalValue(0, List.of());
-    for (String object : objects) {
+    List<String> words = line.matchedPositionalValue(0, List.of());
+    List<String> objects = new ArrayList<>();
+    for (String object : words) {
+      objects.add(KindAlias.resolve(object));
       if (!OBJECTS.contains(object)) {
         throw CommandException.usage(
             "get: unknown kind '"
                 + object
                 + "'; expected "
-                + String.join(", ", OBJECTS)
+                + KindAlias.describe(OBJECTS)
                 + Suggestion.to(object, OBJECTS)
                     .map(m -> "; did you mean '" + m + "'?")
                     .orElse(""));
@@ -93,7 +107,7 @@ public final class GetVerb implements Verb {
                     objects.contains(BLOCKS)
                         ? BlockText.of(daemon.ask(new Request.Blocks(), BlockList.class))
                         : "",
-                    objects,
+                    words,
                     out));
   }
 
@@ -102,7 +116,7 @@ public final class GetVerb implements Verb {
       if (objects.size() > 1) {
         out.println(object);
       }
-      String lines = object.equals(BLOCKS) ? blocks : text.lines(object);
+      String lines = object.equals(BLOCKS) ? blocks : text.lines(KindAlias.resolve(object));
       out.print(lines.isEmpty() ? "  none\n" : lines);
     }
   }

@@ -4,7 +4,6 @@ import dev.sluice.api.problem.ProblemGroup;
 import dev.sluice.api.status.PeerState;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.SyncState;
-import dev.sluice.api.status.WayState;
 import dev.sluice.cli.text.ProblemEntry;
 import dev.sluice.cli.text.TextTable;
 import java.time.Instant;
@@ -23,9 +22,7 @@ public final class PeerText {
     for (StatusReport.Peer peer : report.peers()) {
       PeerState state = peer.state();
       table.row(
-          state == null || state.name() == null
-              ? peer.address()
-              : state.name() + " (" + peer.address() + ")",
+          label(peer),
           state == null ? ways(peer) : state.text(),
           state == null || state.version() == null ? "" : "sluice " + state.version(),
           state == null ? "" : services(state, hasServices),
@@ -44,15 +41,15 @@ public final class PeerText {
     return table.text();
   }
 
-  /** The table of {@code get peers}. Scripts wait for its words, so they stay as released. */
+  /** The table of {@code get peers}, which shows each direction of connection sync. */
   static String table(List<StatusReport.Peer> peers, Instant now, boolean wide) {
     var table = new TextTable("  ");
     for (StatusReport.Peer peer : peers) {
       table.row(
-          peer.address(),
-          "its connections here: " + released(peer.taking()),
-          "ours there: " + released(peer.giving()),
-          wide ? some("taken ", peer.taking().connections(), "") : "",
+          label(peer),
+          "receiving: " + way(peer.taking()),
+          "sending: " + way(peer.giving()),
+          wide ? some("received ", peer.taking().connections(), "") : "",
           wide ? some("sent ", peer.giving().connections(), "") : "",
           some("", peer.unknown(), " of services that are not here"),
           some("", peer.homeless(), " found no room"),
@@ -62,8 +59,11 @@ public final class PeerText {
     return table.text();
   }
 
-  private static String released(StatusReport.Way way) {
-    return way.state() == WayState.IN_STEP ? "in step" : way(way);
+  private static String label(StatusReport.Peer peer) {
+    PeerState state = peer.state();
+    return state == null || state.name() == null
+        ? peer.address()
+        : state.name() + " (" + peer.address() + ")";
   }
 
   private static String services(PeerState state, boolean hasServices) {

@@ -7,6 +7,7 @@ import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.command.Watch;
 import java.time.Instant;
+import java.util.List;
 import java.util.OptionalInt;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
@@ -21,6 +22,15 @@ public final class StatusVerb implements Verb {
                 + " services and forwarding.");
     Output.declare(spec);
     Watch.declare(spec);
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example("Show the state of this director", "sluice status"),
+        new Example(
+            "Show all details, and update them when something changes",
+            "sluice status -o wide --watch"));
   }
 
   @Override

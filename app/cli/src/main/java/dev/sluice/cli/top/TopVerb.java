@@ -33,10 +33,11 @@ public final class TopVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Shows the director, its services and their servers live: problems first, then"
-                + " by connection and packet rate. '?' lists the keys.",
-            "Without a terminal, or with TERM=dumb, it prints all services once.",
-            "NO_COLOR=1 disables colours.");
+            "Shows a live view of the director, its services and their servers. Services"
+                + " with problems come first, and the others are sorted by connection and packet"
+                + " rate. Press '?' for a list of keys.",
+            "Without a terminal, or with TERM=dumb, it prints all services once. NO_COLOR=1"
+                + " disables colors.");
   }
 
   @Override

@@ -1,26 +1,16 @@
 package dev.sluice.cli.verbs;
 
-import dev.sluice.api.why.WhyAnswer;
-import dev.sluice.cli.change.MachineCall;
-import dev.sluice.cli.change.ServiceChangeCall;
-import dev.sluice.cli.handover.DirectorCall;
-import dev.sluice.cli.ipvsadm.IpvsadmCommand;
-import dev.sluice.cli.security.TokenVerb;
-import dev.sluice.cli.status.GetVerb;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * Completion for shells, from the verbs' own models: verbs, options, objects, else files. What
- * {@code why} asks after has the daemon's names, and so has the service of {@code which}.
+ * Shell completion, generated from the verbs' declarations. The scripts ask the daemon for the
+ * names of its instances, services and servers, and offer files where nothing else fits.
  */
 final class Completion {
-  /** Verbs with a KIND and the NAME of an object of the daemon's. */
-  private static final List<String> NAMING =
-      List.of("why", "drain", "undrain", "maintenance", "set", "remove", "reset");
-
   private Completion() {}
 
   /** For bash. */
@@ -36,16 +26,17 @@ final class Completion {
     }
     return """
     _sluice() {
-      local word=${COMP_WORDS[COMP_CWORD]} words= kind= name IFS=$' \\t\\n'
+      local word=${COMP_WORDS[COMP_CWORD]} words= kind= first=3 name IFS=$' \\t\\n'
       COMPREPLY=()
       case "${COMP_WORDS[1]}" in
         %s) kind=${COMP_WORDS[2]} ;;
         which) kind=service ;;
+        switchover) kind=instance first=2 ;;
       esac
-      if [ -n "$kind" ] && [ "$COMP_CWORD" -ge 3 ] && [ "${word#-}" = "$word" ]; then
+      if [ -n "$kind" ] && [ "$COMP_CWORD" -ge "$first" ] && [ "${word#-}" = "$word" ]; then
         compopt +o default 2>/dev/null # no files
         # bash takes an address with a port for several words, and wants only the last one.
-        word=$(IFS= && printf %%s "${COMP_WORDS[*]:3:COMP_CWORD-2}")
+        word=$(IFS= && printf %%s "${COMP_WORDS[*]:first:COMP_CWORD-first+1}")
         while read -r name; do
           if [ "${name#"$word"}" != "$name" ] || [ -z "$word" ]; then
             name=${name#"${word%%"${word##*:}"}"}
@@ -64,7 +55,10 @@ final class Completion {
     }
     complete -o default -F _sluice sluice
     """
-        .formatted(String.join(" | ", NAMING), String.join(" ", Verbs.names()), cases);
+        .formatted(
+            String.join(" | ", Verbs.names().stream().filter(Completion::takesName).toList()),
+            String.join(" ", Verbs.names()),
+            cases);
   }
 
   /** For zsh, as a file {@code _sluice} in its function path. */
@@ -76,7 +70,7 @@ final class Completion {
       verbs.append("    ").append(quoted(verb + ":" + summary)).append('\n');
       cases.append("  ").append(verb).append(")\n    _arguments");
       for (OptionSpec option : options(verb)) {
-        String text = String.join(" ", option.description()).replaceAll("[\\[\\]:]", " ");
+        String text = CommandDoc.meaning(option).replaceAll("[\\[\\]:]", " ");
         String value = option.arity().max() == 0 ? "" : ":" + option.paramLabel() + ":_files";
         for (String name : option.names()) {
           cases.append(" \\\n      ").append(quoted(name + "[" + text + "]" + value));
@@ -84,12 +78,14 @@ final class Completion {
       }
       List<String> objects = objects(verb);
       String which = objects.isEmpty() ? "_files" : "(" + String.join(" ", objects) + ")";
-      if (NAMING.contains(verb)) {
+      if (takesName(verb)) {
         cases.append(" \\\n      ").append(quoted("1:kind:" + which));
         cases.append(" \\\n      ").append(quoted("2:name:_sluice_names"));
       } else if (verb.equals("which")) {
         cases.append(" \\\n      ").append(quoted("1:client:"));
         cases.append(" \\\n      ").append(quoted("2:service:_sluice_services"));
+      } else if (verb.equals("switchover")) {
+        cases.append(" \\\n      ").append(quoted("1:instance:_sluice_instances"));
       } else {
         cases
             .append(" \\\n      ")
@@ -105,11 +101,14 @@ final class Completion {
     _sluice_services() {
       compadd -- ${(f)"$(sluice help --names service 2>/dev/null)"}
     }
+    _sluice_instances() {
+      compadd -- ${(f)"$(sluice help --names instance 2>/dev/null)"}
+    }
     local -a verbs
     if ((CURRENT == 2)); then
       verbs=(
     %s  )
-      _describe verb verbs
+      _describe command verbs
       return
     fi
     local verb=$words[2]
@@ -135,21 +134,22 @@ final class Completion {
     return VerbLine.spec(verb).options().stream().filter(o -> !o.hidden()).toList();
   }
 
-  /** The words that may follow a verb besides options and files. */
+  /** The fixed words that the verb's declaration allows as its first argument. */
   private static List<String> objects(String verb) {
-    return switch (verb) {
-      case "get" -> GetVerb.OBJECTS;
-      case "why" -> WhyAnswer.KINDS;
-      case "drain", "undrain" ->
-          List.of("real", "service", DirectorCall.KIND, MachineCall.KIND, DirectorCall.SITE);
-      case "maintenance", "set", "add", "remove" -> ServiceChangeCall.KINDS;
-      case "reset" -> List.of("real", "service", "all");
-      case "help" -> HelpVerb.topics();
-      case "ipvsadm" -> IpvsadmCommand.longOptions();
-      case "token" -> TokenVerb.ACTIONS;
-      case "realserver" -> List.of("add", "remove");
-      case "demo" -> List.of("nginx", "sites");
-      default -> List.of();
-    };
+    List<String> words = new ArrayList<>();
+    for (PositionalParamSpec argument : VerbLine.spec(verb).positionalParameters()) {
+      if (argument.completionCandidates() != null) {
+        argument.completionCandidates().forEach(words::add);
+      }
+    }
+    return words;
+  }
+
+  /** Whether a KIND is followed by the name of an existing object, which the daemon can list. */
+  private static boolean takesName(String verb) {
+    List<PositionalParamSpec> arguments = VerbLine.spec(verb).positionalParameters();
+    return !verb.equals("add")
+        && !arguments.isEmpty()
+        && arguments.getFirst().paramLabel().equals("KIND");
   }
 }

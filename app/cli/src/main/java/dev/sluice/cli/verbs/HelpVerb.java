@@ -6,9 +6,11 @@ import dev.sluice.api.request.Request;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
+import dev.sluice.cli.command.KindAlias;
 import dev.sluice.cli.command.RunSettings;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.why.WhyVerb;
+import dev.sluice.config.KeywordDocs;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.Suggestion;
 import java.io.IOException;
@@ -21,28 +23,36 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code sluice help [VERB|CODE]}. */
+/** {@code sluice help [COMMAND|CODE]}. */
 final class HelpVerb implements Verb {
   @Override
   public void declare(CommandSpec spec) {
-    spec.usageMessage().description("Lists the verbs, or explains a verb or a problem code.");
+    spec.usageMessage().description("Lists the commands, or explains a command or a problem code.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
             .arity("0..1")
-            .paramLabel("VERB|CODE")
+            .paramLabel("COMMAND|CODE")
+            .completionCandidates(topics())
             .type(String.class)
-            .description("what to explain; 'problems' lists the codes")
+            .description("the command or problem code to explain; 'problems' lists the codes")
             .build());
     spec.addOption(
         OptionSpec.builder("--completion")
             .type(boolean.class)
-            .description("print the bash completion script: source <(sluice help --completion)")
+            .description("print the bash completion script")
             .build());
     // For completion: what 'why KIND' may be asked after.
     spec.addOption(OptionSpec.builder("--names").type(String.class).hidden(true).build());
     // For tools/dist.
     spec.addOption(OptionSpec.builder("--write-share").type(String.class).hidden(true).build());
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example("Explain a problem that 'sluice status' reports", "sluice help service_down"),
+        new Example("Turn on completion in bash", "source <(sluice help --completion)"));
   }
 
   @Override
@@ -55,7 +65,7 @@ final class HelpVerb implements Verb {
     if (!kind.isEmpty()) {
       StatusReport report =
           DaemonQuestion.ask(context.runtime(), new Request.Status(), StatusReport.class);
-      WhyVerb.names(report, kind).forEach(context.terminal().out()::println);
+      WhyVerb.names(report, KindAlias.resolve(kind)).forEach(context.terminal().out()::println);
       return ExitCode.OK;
     }
     String share = line.matchedOptionValue("--write-share", "");
@@ -72,14 +82,13 @@ final class HelpVerb implements Verb {
   }
 
   /** All that can be explained. */
-  static List<String> topics() {
+  private static List<String> topics() {
     return Stream.concat(Verbs.names().stream(), ProblemDocs.topics().stream()).toList();
   }
 
   private static String explain(String name) {
-    Verb verb = Verbs.create(name);
-    if (verb != null) {
-      return VerbLine.usage(name, verb);
+    if (Verbs.entry(name).isPresent()) {
+      return HelpPage.of(name);
     }
     return name.equals(ProblemDocs.LIST)
         ? ProblemDocs.list()
@@ -87,12 +96,19 @@ final class HelpVerb implements Verb {
   }
 
   private static CommandException unknown(String name) {
+    if (KeywordDocs.all().stream().anyMatch(entry -> entry.keyword().equals(name))) {
+      return CommandException.usage(
+          "there is no command '"
+              + name
+              + "'; for the configuration keyword, run 'sluice check --explain " + name + "'");
+    }
     String meant =
-        Suggestion.to(name.toLowerCase(Locale.ROOT), topics())
+        Verbs.equivalent(name)
+            .or(() -> Suggestion.to(name.toLowerCase(Locale.ROOT), topics()))
             .map(m -> "did you mean '" + m + "'? ")
             .orElse("");
     return CommandException.usage(
-        "there is no verb or problem code '"
+        "there is no command or problem code '"
             + name
             + "'; "
             + meant

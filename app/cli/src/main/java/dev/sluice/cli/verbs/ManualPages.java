@@ -1,27 +1,56 @@
 package dev.sluice.cli.verbs;
 
+import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.ipvsadm.IpvsadmCommand;
 import dev.sluice.config.KeywordDocs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import picocli.CommandLine.Model.ArgSpec;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * The files that a package installs next to the program, made from the models that parse: manual
- * pages, completion for shells, the keywords for editors.
+ * The documentation that is generated from the declarations of commands and keywords: the man pages
+ * and completion files that a package installs, and the command reference of the manual.
  */
-final class ManualPages {
+public final class ManualPages {
   private static final String SECTION = "8";
   private static final String CONFIGURATION = "sluice.conf";
+
+  /** Examples are not filled, and must fit into 80 columns after man's indentation. */
+  private static final int EXAMPLE_WIDTH = 72;
+
+  private static final String CONFIGURATION_EXAMPLE =
+      """
+      cluster {
+        director lb1 192.0.2.11
+        director lb2 192.0.2.12
+      }
+      vrrp_instance web {
+        virtual_router_id 51
+        virtual_ipaddress {
+          192.0.2.10/24
+        }
+      }
+      virtual_server 192.0.2.10 80 {
+        lb_kind DR
+        real_server 192.0.2.21 80 { }
+        real_server 192.0.2.22 80 { }
+      }
+      """;
+
+  private static final String REFERENCE_INTRODUCTION =
+      """
+      # Command reference
+
+      This page describes every command. It is generated from the same declarations as `sluice help`,
+      the man pages and shell completion. [Rules for all commands](commands.md) explains names,
+      runtime overrides, exit codes and JSON output.
+      """;
 
   private final Map<String, String> environment;
 
@@ -54,29 +83,35 @@ final class ManualPages {
   /** {@code sluice(8)}. */
   String overview() {
     Roff page = page("sluice", SECTION, "highly available load balancer");
-    page.heading("SYNOPSIS").text("sluice VERB [OPTIONS]");
+    page.heading("SYNOPSIS").text("sluice COMMAND [ARGUMENTS] [OPTIONS]");
     page.heading("DESCRIPTION")
-        .text("One daemon does the work of keepalived and IPVS: it shares addresses with another")
-        .text("machine by VRRP, checks servers, and forwards packets to them in eBPF.")
-        .paragraph(
-            "The systemd service sluice reads /etc/sluice/sluice.conf, which has the"
-                + " syntax of")
         .text(
-            "keepalived.conf. After a change 'sluice check /etc/sluice/sluice.conf'"
-                + " reports what is")
-        .text("wrong, 'systemctl reload sluice' activates it, 'sluice status' shows what")
-        .text("runs. 'systemctl stop sluice' hands the addresses over to the other machine first.");
+            "sluice is one daemon that does the work of keepalived and IPVS. It shares"
+                + " virtual IP addresses (VIPs) between directors with VRRP, checks the health of"
+                + " real servers, and forwards packets to them with eBPF.")
+        .paragraph(
+            "The systemd service sluice reads /etc/sluice/sluice.conf, which has the syntax"
+                + " of keepalived.conf. A cluster block in the file lists the directors, so that"
+                + " all of them can use the same file. 'sluice init' writes such a file.")
+        .paragraph(
+            "To change the configuration, edit a copy of the file, and run 'sluice apply"
+                + " FILE --all'. That command checks the file, activates it on every director,"
+                + " and rolls it back if the trial fails. A file without a cluster block is"
+                + " edited on each director, and activated there with 'systemctl reload sluice'.")
+        .paragraph(
+            "'sluice status' shows the state of a director and its problems. 'systemctl"
+                + " stop sluice' moves the VIPs to another director before the daemon stops.");
     for (Verbs.Group group : Verbs.GROUPS) {
-      page.heading(group.title());
+      page.heading(group.title().toUpperCase(Locale.ROOT));
       for (Verbs.Entry entry : group.entries()) {
-        page.term((entry.name() + " " + entry.arguments()).strip(), entry.summary());
+        page.term(CommandDoc.of(entry.name()).nameAndArguments(), entry.summary());
       }
     }
     page.heading("EXIT STATUS")
-        .term("0", "done")
-        .term("1", "failed")
-        .term("2", "bad usage")
-        .term("3", "the question was understood, and the answer is no");
+        .term("0", "Success.")
+        .term("1", "The command failed.")
+        .term("2", "The command line is invalid.")
+        .term("3", "The command ran, but its result is negative. See the page of each command.");
     page.heading("ENVIRONMENT")
         .term(
             "SLUICE_RUNTIME_DIR",
@@ -97,46 +132,41 @@ final class ManualPages {
 
   /** {@code sluice-VERB(8)}. */
   String verb(String name) {
-    CommandSpec spec = VerbLine.spec(name);
-    Verbs.Entry entry = Verbs.entry(name).orElseThrow();
-    Roff page = page("sluice-" + name, SECTION, entry.summary());
-    page.heading("SYNOPSIS").text(("sluice " + name + " " + entry.arguments()).strip());
-    page.heading("DESCRIPTION").text(String.join("\n", spec.usageMessage().description()));
+    CommandDoc doc = CommandDoc.of(name);
+    Roff page = page("sluice-" + name, SECTION, doc.summary());
+    page.heading("SYNOPSIS").text(doc.synopsis());
+    page.heading("DESCRIPTION").paragraphs(doc.description());
     if (name.equals("ipvsadm")) {
       page.verbatim(IpvsadmCommand.help());
     }
     page.heading("OPTIONS");
-    spec.positionalParameters().stream()
-        .filter(p -> !p.hidden())
-        .forEach(p -> page.term(p.paramLabel(), meaning(p)));
-    for (OptionSpec option : spec.options()) {
-      if (!option.hidden()) {
-        page.term(words(option), meaning(option));
-      }
+    doc.terms().forEach(term -> page.term(term.syntax(), term.meaning()));
+    CommandDoc.terms(VerbLine.sharedOptions(name))
+        .forEach(term -> page.term(term.syntax(), term.meaning()));
+    if (!doc.notes().isEmpty()) {
+      page.heading("NOTES").paragraphs(doc.notes());
     }
-    List<String> footer =
-        Arrays.stream(spec.usageMessage().footer()).filter(line -> !line.isEmpty()).toList();
-    if (!footer.isEmpty()) {
-      page.heading("NOTES").verbatim(String.join("\n", footer));
+    if (!doc.examples().isEmpty()) {
+      page.heading("EXAMPLES").verbatim(HelpPage.exampleLines(doc.examples(), EXAMPLE_WIDTH));
     }
     return page.heading("SEE ALSO").text("sluice(8), " + CONFIGURATION + "(5)").page();
   }
 
-  private static String words(OptionSpec option) {
-    return String.join(", ", option.names())
-        + (option.arity().max() == 0 ? "" : " " + option.paramLabel());
-  }
-
-  private static String meaning(ArgSpec argument) {
-    return String.join(" ", argument.description());
-  }
-
   /** {@code sluice.conf(5)}: every keyword, block by block. */
   String configuration() {
-    Roff page = page(CONFIGURATION, "5", "configuration of sluice, in the language of keepalived");
+    Roff page =
+        page(CONFIGURATION, "5", "configuration of sluice, in the syntax of keepalived.conf");
     page.heading("DESCRIPTION")
-        .text("Every keyword, by block. 'sluice check FILE' reports what is")
-        .text("wrong with a file, 'sluice check --explain KEYWORD' prints an entry of this page.");
+        .text(
+            "This page lists every keyword, by block. 'sluice check FILE' reports the"
+                + " errors in a file, and 'sluice check --explain KEYWORD' prints one entry of"
+                + " this page.");
+    page.heading("EXAMPLE")
+        .text(
+            "Two directors share a VIP, and balance over two web servers. 'sluice init'"
+                + " writes such a file, and 'sluice apply FILE --all' activates it on both"
+                + " directors.")
+        .verbatim(CONFIGURATION_EXAMPLE);
     Map<String, List<KeywordDocs.Entry>> blocks =
         KeywordDocs.all().stream()
             .collect(
@@ -164,5 +194,51 @@ final class ManualPages {
       case NO_EFFECT -> text.append(" Accepted, without effect.");
     }
     return text.toString();
+  }
+
+  /** The command reference of the manual, docs/reference/command-reference.md. */
+  public static String commandReference() {
+    var page = new StringBuilder(REFERENCE_INTRODUCTION);
+    page.append("\n| Task | Commands |\n|---|---|\n");
+    for (Verbs.Group group : Verbs.GROUPS) {
+      List<String> links =
+          group.entries().stream().map(e -> "[" + e.name() + "](#" + e.name() + ")").toList();
+      page.append("| " + group.title() + " | " + String.join(", ", links) + " |\n");
+    }
+    page.append("\nAll commands accept these options, except that `run` has no `--pid-file`:\n");
+    appendTerms(page, CommandDoc.terms(VerbLine.sharedOptions("help")));
+    for (Verbs.Group group : Verbs.GROUPS) {
+      page.append("\n## " + group.title() + "\n");
+      group.entries().forEach(entry -> appendCommand(page, CommandDoc.of(entry.name())));
+    }
+    return page.toString();
+  }
+
+  private static void appendCommand(StringBuilder page, CommandDoc doc) {
+    page.append("\n### " + doc.name() + "\n\n```text\n" + doc.synopsis() + "\n```\n");
+    doc.description().forEach(paragraph -> page.append("\n" + prose(paragraph) + "\n"));
+    appendTerms(page, doc.terms());
+    doc.notes().forEach(paragraph -> page.append("\n" + prose(paragraph) + "\n"));
+    for (Verb.Example example : doc.examples()) {
+      page.append("\n" + prose(example.purpose()) + ":\n\n```sh\n");
+      page.append(String.join("\n", example.commands()) + "\n```\n");
+    }
+  }
+
+  private static void appendTerms(StringBuilder page, List<CommandDoc.Term> terms) {
+    if (terms.isEmpty()) {
+      return;
+    }
+    page.append("\n| Argument or option | Meaning |\n|---|---|\n");
+    for (CommandDoc.Term term : terms) {
+      String syntax = term.syntax().replace("|", "\\|");
+      page.append("| `" + syntax + "` | " + prose(term.meaning()) + " |\n");
+    }
+  }
+
+  /** Marks quoted commands, and the options outside them, as code. */
+  private static String prose(String text) {
+    return ProblemDocs.withCodeSpans(text)
+        .replaceAll("(?<![\\w`-])--[a-z][a-z-]*(?=([^`]*`[^`]*`)*[^`]*$)", "`$0`");
   }
 }

@@ -67,7 +67,8 @@ public final class ProblemDocs {
     return page.toString();
   }
 
-  private static String withCodeSpans(String text) {
+  /** Turns the quoted commands and keywords of a terminal text into Markdown code. */
+  static String withCodeSpans(String text) {
     return text.replaceAll("\\B'([^']+)'\\B", "`$1`");
   }
 

@@ -3,6 +3,7 @@ package dev.sluice.cli.verbs;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
 import java.util.Map;
 
 /** A page of man(1) in the making; texts may hold anything. */
@@ -44,6 +45,13 @@ final class Roff {
   Roff paragraph(String text) {
     out.append(".PP\n");
     return text(text);
+  }
+
+  /** The paragraphs that follow a heading. */
+  Roff paragraphs(List<String> paragraphs) {
+    text(paragraphs.getFirst());
+    paragraphs.stream().skip(1).forEach(this::paragraph);
+    return this;
   }
 
   /** A term in bold, and what it means, indented. */

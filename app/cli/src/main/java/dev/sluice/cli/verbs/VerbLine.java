@@ -9,14 +9,13 @@ import java.util.Objects;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
-import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** The picocli side of a verb: the only place that parses and prints usage with it. */
+/** The picocli side of a verb: the only place that parses with it. */
 public final class VerbLine {
   private VerbLine() {}
 
@@ -31,19 +30,35 @@ public final class VerbLine {
     try {
       line = command.parseArgs(words.toArray(String[]::new));
     } catch (ParameterException e) {
-      throw CommandException.usage(
-          name + ": " + sentence(e) + " ('sluice help " + name + "' explains)");
+      throw CommandException.usage(name + ": " + sentence(e) + " (see 'sluice help " + name + "')");
     }
     if (line.isUsageHelpRequested()) {
-      context.terminal().out().print(command.getUsageMessage(Ansi.OFF));
+      context.terminal().out().print(HelpPage.of(name));
       return dev.sluice.api.ExitCode.OK;
     }
     return verb.run(line, context);
   }
 
-  /** The page of {@code sluice help VERB}. */
-  public static String usage(String name, Verb verb) {
-    return commandLine(name, verb).getUsageMessage(Ansi.OFF);
+  /** The options that every verb has. Main removes the last two from the line before parsing. */
+  static List<OptionSpec> sharedOptions(String name) {
+    return List.of(
+        OptionSpec.builder("-h", "--help")
+            .type(boolean.class)
+            .usageHelp(true)
+            .description("show the help of this command")
+            .build(),
+        OptionSpec.builder("--runtime-dir")
+            .paramLabel("DIR")
+            .type(String.class)
+            .description(
+                "the daemon's runtime directory (default: SLUICE_RUNTIME_DIR, or /run/sluice)")
+            .build(),
+        OptionSpec.builder("--pid-file")
+            .paramLabel("FILE")
+            .type(String.class)
+            .description("select the daemon that was started with keepalived's option -p FILE")
+            .hidden(name.equals("run")) // It selects a running daemon, so 'run' refuses it.
+            .build());
   }
 
   /** A verb's options and texts. */
@@ -54,27 +69,9 @@ public final class VerbLine {
   private static CommandLine commandLine(String name, Verb verb) {
     CommandSpec spec = CommandSpec.create().name("sluice " + name);
     verb.declare(spec);
-    spec.addOption(
-        OptionSpec.builder("-h", "--help")
-            .type(boolean.class)
-            .usageHelp(true)
-            .description("this page")
-            .build());
-    // Main has taken it off the line already, wherever it stood; here it is for the page only.
-    spec.addOption(
-        OptionSpec.builder("--runtime-dir")
-            .paramLabel("DIR")
-            .type(String.class)
-            .description(
-                "the daemon's runtime directory; or SLUICE_RUNTIME_DIR (default: /run/sluice)")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--pid-file")
-            .paramLabel("FILE")
-            .type(String.class)
-            .hidden(true)
-            .build());
-    spec.usageMessage().width(100).autoWidth(false).sortOptions(false).sortSynopsis(false);
+    for (OptionSpec option : sharedOptions(name)) {
+      spec.addOption(option);
+    }
     var command = new CommandLine(spec);
     command.setOverwrittenOptionsAllowed(true);
     // A word that begins with @ is what it says, and not a file of further words.

@@ -48,80 +48,76 @@ import org.jspecify.annotations.Nullable;
 
 /** Every verb by name. An object is made only of the verb that runs: start-up time counts. */
 public final class Verbs {
-  /**
-   * A line of {@code sluice help}.
-   *
-   * @param arguments as in a synopsis
-   */
-  record Entry(String name, String arguments, String summary) {}
+  /** A line of {@code sluice help}. */
+  record Entry(String name, String summary) {}
 
-  /** A heading of {@code sluice help} and its verbs. */
+  /** A task, which is a heading of {@code sluice help}, and its verbs. */
   record Group(String title, List<Entry> entries) {}
 
   static final List<Group> GROUPS =
       List.of(
           new Group(
-              "On a director",
+              "Inspect and troubleshoot",
               List.of(
-                  new Entry("init", "[FILE]", "write the configuration of a new cluster"),
-                  new Entry("run", "[-f FILE]", "run the daemon in the foreground"),
-                  new Entry("reload", "[--force]", "reload the configuration"),
-                  new Entry("diff", "[FILE]", "show what a configuration file would change"),
-                  new Entry("apply", "FILE [--all]", "activate a file here, or on all directors"),
-                  new Entry("rollback", "[--all]", "restore the previous configuration"),
-                  new Entry("stop", "", "stop the daemon and wait until it has exited"),
-                  new Entry(
-                      "switchover", "INSTANCE [--back]", "move addresses to the other director"),
-                  new Entry("check", "FILE", "test a configuration file, as keepalived -t does"),
-                  new Entry("fmt", "FILE", "format a configuration file"),
-                  new Entry("status", "[--json]", "show the daemon's state and any problems"),
-                  new Entry("top", "", "services and servers by load, live"),
-                  new Entry("get", "OBJECT...", "list instances, groups, scripts, services, ..."),
-                  new Entry("metrics", "", "print metrics for Prometheus"),
-                  new Entry("ipvsadm", "[OPTION...]", "list and change services as ipvsadm does"),
-                  new Entry("why", "KIND NAME", "explain the state of a VIP, service or server"),
-                  new Entry(
-                      "which", "CLIENT VIP:PORT", "show which server a client would get, and why"),
-                  new Entry("events", "[--since ID]", "show past events and follow new ones"),
-                  new Entry("trace", "[--host ADDRESS]", "packets, verdicts and servers, live"),
-                  new Entry("connection-log", "", "new connections of logged services, live"),
-                  new Entry(
-                      "simulate", "FILE FILE...", "simulate failures with your configuration"),
-                  new Entry("genhash", "-s ADDRESS", "compute a page's digest for a health check"),
-                  new Entry("sync-key", "FILE", "create the key for connection sync"),
-                  new Entry("announce-config", "bird|frr", "print the BIRD or FRR configuration"),
-                  new Entry("kubernetes-config", "", "print the manifest of the cluster account"),
-                  new Entry("token", "create NAME", "manage tokens for the HTTP API"),
-                  new Entry("doctor", "[-f FILE]", "check this machine and suggest fixes"))),
+                  new Entry("status", "show the daemon's state and any problems"),
+                  new Entry("why", "explain the state of a VIP, service or server"),
+                  new Entry("doctor", "check this machine and suggest fixes"),
+                  new Entry("top", "show the load of services and servers, live"),
+                  new Entry("get", "list servers, services, instances, peers and more"),
+                  new Entry("events", "show past events and follow new ones"),
+                  new Entry("which", "show which server a client would get, and why"),
+                  new Entry("trace", "show packets and what happens to them, live"),
+                  new Entry("connection-log", "show new connections, live"),
+                  new Entry("metrics", "print metrics for Prometheus"))),
           new Group(
-              "Runtime overrides",
+              "Drain and fail over",
               List.of(
-                  new Entry("drain", "KIND [NAME]", "stop new connections to a server or director"),
-                  new Entry("maintenance", "KIND NAME", "drain a server and pause its checks"),
-                  new Entry("undrain", "KIND [NAME]", "end a drain or maintenance"),
-                  new Entry("set", "real NAME weight N", "change a weight"),
-                  new Entry("add", "KIND NAME", "add a server or a service"),
-                  new Entry("remove", "KIND NAME", "remove a server or a service"),
-                  new Entry("block", "NETWORK", "drop the new connections of clients"),
-                  new Entry("unblock", "NETWORK", "end a block"),
-                  new Entry(
-                      "reset", "KIND [NAME]", "return to the configuration file's settings"))),
+                  new Entry("drain", "take a server, director or site out of service"),
+                  new Entry("maintenance", "drain a server and pause its health checks"),
+                  new Entry("undrain", "end a drain or maintenance"),
+                  new Entry("switchover", "move the VIPs of one instance to another director"))),
           new Group(
-              "On a real server",
+              "Change the configuration",
               List.of(
-                  new Entry(
-                      "realserver", "add|remove VIP...", "add a VIP to lo, hidden from ARP"))),
+                  new Entry("check", "test a configuration file, as keepalived -t does"),
+                  new Entry("diff", "show what a configuration file would change"),
+                  new Entry("apply", "activate a file on this director, or on all directors"),
+                  new Entry("rollback", "restore the previous configuration"),
+                  new Entry("reload", "reload this director's configuration file"),
+                  new Entry("fmt", "format a configuration file"),
+                  new Entry("simulate", "simulate failures with your configuration"))),
           new Group(
-              "To see it work",
+              "Make changes without editing the file",
               List.of(
-                  new Entry(
-                      "demo", "[nginx]", "a whole cluster on this machine, with a failover"))),
+                  new Entry("set", "change the weight of a server"),
+                  new Entry("add", "add a server or a service"),
+                  new Entry("remove", "remove a server or a service"),
+                  new Entry("block", "drop new connections from a network"),
+                  new Entry("unblock", "remove a block"),
+                  new Entry("reset", "return to the settings of the configuration file"),
+                  new Entry("ipvsadm", "list and change services as ipvsadm does"))),
           new Group(
-              "About sluice",
+              "Set up",
               List.of(
+                  new Entry("init", "write the configuration of a new cluster"),
+                  new Entry("realserver", "set up a real server for direct routing"),
+                  new Entry("sync-key", "create or rotate the key for connection sync"),
+                  new Entry("token", "manage tokens for the HTTP API"),
+                  new Entry("genhash", "compute a page's digest for a health check"),
+                  new Entry("announce-config", "print the configuration for BIRD or FRR"),
                   new Entry(
-                      "help", "[VERB|CODE]", "show this page, or explain a verb or a problem"),
-                  new Entry("version", "", "print the version"))));
+                      "kubernetes-config", "print the manifest of a Kubernetes service account"))),
+          new Group(
+              "Start and stop",
+              List.of(
+                  new Entry("run", "run the daemon in the foreground"),
+                  new Entry("stop", "stop the daemon and wait until it has exited"))),
+          new Group(
+              "Learn about sluice",
+              List.of(
+                  new Entry("demo", "run a cluster with a failover on this machine"),
+                  new Entry("help", "list the commands, or explain a command or a problem"),
+                  new Entry("version", "print the version"))));
 
   private Verbs() {}
 
@@ -186,15 +182,28 @@ public final class Verbs {
     return GROUPS.stream().flatMap(g -> g.entries().stream());
   }
 
-  /** The complaint about a verb that does not exist. */
+  /** The error for a verb that does not exist. */
   public static CommandException unknown(String name) {
-    Optional<String> meant = Suggestion.to(name, Verbs.names());
+    String hint =
+        equivalent(name)
+            .or(() -> Suggestion.to(name, names()))
+            .map(meant -> "did you mean '" + meant + "'? ")
+            .orElse("");
     return CommandException.usage(
-        "there is no verb '"
-            + name
-            + "'"
-            + meant.map(m -> "; did you mean '" + m + "'?").orElse("")
-            + (meant.isPresent() ? " " : "; ")
-            + "'sluice help' lists them");
+        "there is no command '" + name + "'; " + hint + "'sluice help' lists the commands");
+  }
+
+  /** What to type instead of a word that other programs use for the same task. */
+  static Optional<String> equivalent(String word) {
+    return Optional.ofNullable(
+        switch (word) {
+          case "start", "restart" -> "systemctl " + word + " sluice";
+          case "show" -> "status";
+          case "list", "ls" -> "get";
+          case "failover" -> "switchover";
+          case "test", "validate" -> "check";
+          case "log", "logs" -> "events";
+          default -> null;
+        });
   }
 }

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Model.CommandSpec;
@@ -32,23 +33,37 @@ public final class TraceVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Prints the packets that the forwarding plane sees, its verdict on each, and the real"
-                + " server. It covers TCP, UDP and SCTP. tcpdump sees forwarded packets at tc, but"
-                + " not at XDP; --pcap captures them at both, as they arrived.");
+            "Prints each TCP, UDP and SCTP packet that the data plane sees, what the data"
+                + " plane did with it (the verdict), and the real server.",
+            "tcpdump sees forwarded packets if the data plane is attached at tc, but not at"
+                + " XDP. --pcap captures packets in both cases, in the form in which they"
+                + " arrived.");
     option(
         spec,
         "ADDRESS",
-        "only packets from or to it; also a name, or a network as ADDRESS/BITS",
+        "show only packets from or to this address, name or network (ADDRESS/LENGTH)",
         "--host");
-    option(spec, "PORT", "only packets from or to it", "--port");
-    option(spec, "PACKETS", "end after so many", "-c", "--count");
-    option(spec, "SECONDS", "end after so long", "-t", "--seconds");
+    option(spec, "PORT", "show only packets from or to this port", "--port");
+    option(spec, "PACKETS", "stop after this number of packets", "-c", "--count");
+    option(spec, "SECONDS", "stop after this number of seconds", "-t", "--seconds");
     option(
         spec,
         "FILE",
-        "write pcapng, with the verdicts as comments; - is standard output",
+        "write the packets to FILE as pcapng, with the verdicts as comments; - means"
+            + " standard output",
         "--pcap");
     Output.declare(spec);
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example(
+            "Show the next 20 packets of one client",
+            "sluice trace --host 198.51.100.7 --count 20"),
+        new Example(
+            "Capture port 443 for Wireshark",
+            "sluice trace --port 443 --seconds 10 --pcap /tmp/https.pcapng"));
   }
 
   private static void option(CommandSpec spec, String label, String what, String... names) {
@@ -67,7 +82,7 @@ public final class TraceVerb implements Verb {
     String pcap = line.matchedOptionValue("--pcap", (String) null);
     if (pcap != null) {
       if (output != Output.TABLE) {
-        throw CommandException.usage("trace: --pcap and -o exclude each other");
+        throw CommandException.usage("trace: --pcap cannot be combined with -o");
       }
       return new Capture(context, host, port).run(pcap, left, end);
     }

@@ -11,6 +11,7 @@ import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.linux.ObjectNames;
+import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -22,17 +23,32 @@ public final class WhichVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Shows which server a client would get now, and why: an existing connection,"
-                + " persistence, or the scheduler. Queries the forwarding plane and changes"
-                + " nothing.",
-            "Without the client's PORT, it assumes a new connection.")
-        .footer("", "Exit status 3: this director would not forward the client's packets.");
-    positional(spec, "0", "CLIENT[:PORT]", "its address, as 198.51.100.7 or [2001:db8::7]:51000");
+            "Shows which server a client would get now, and why: because of an existing"
+                + " connection, persistence, or the scheduler. The command only queries the data"
+                + " plane, and changes nothing. Without the client's port, it assumes a new"
+                + " connection.")
+        .footer("The exit status is 3 if this director would not forward the client's packets.");
     positional(
-        spec, "1", "VIP:PORT", "where it connects to, optionally with /udp; or a service's name");
-    option(spec, "PROTOCOL", "tcp, udp or sctp (default: that of the service there)", "--proto");
+        spec,
+        "0",
+        "CLIENT[:PORT]",
+        "the client's address, such as 198.51.100.7 or [2001:db8::7]:51000");
+    positional(
+        spec,
+        "1",
+        "VIP:PORT",
+        "the service's address, optionally with /udp, or the service's name");
+    option(spec, "PROTOCOL", "tcp, udp or sctp (default: the protocol of the service)", "--proto");
     option(spec, "DEVICE", "the incoming interface, if firewall marks depend on it", "--in");
     Output.declare(spec);
+  }
+
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example(
+            "Show the server for a client's next connection",
+            "sluice which 198.51.100.7 192.0.2.10:80"));
   }
 
   private static void positional(CommandSpec spec, String index, String label, String text) {

@@ -15,6 +15,7 @@ import dev.sluice.api.why.WhyAnswer;
 import dev.sluice.api.why.WhyReal;
 import dev.sluice.api.why.WhyService;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.KindAlias;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.command.Watch;
@@ -32,43 +33,54 @@ import picocli.CommandLine.ParseResult;
 
 /** {@code sluice why instance|vip|real|service NAME}: what decided, and what proves it. */
 public final class WhyVerb implements Verb {
+  private static final List<String> KINDS = List.of("instance", "vip", "server", "real", "service");
+
   @Override
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Explains which router is master of an instance or virtual address, and why."
-                + " The deciding factor is marked with '>'.",
-            "For an announced address: each condition, and the routers that it is exported"
-                + " to.",
-            "For a real server: whether it gets traffic, the result of each check, and its"
-                + " history.",
-            "For a service: whether its clients are served, and if not, the evidence and"
-                + " the fix.");
-    positional(spec, "0", "KIND", "instance, vip, real or service");
-    positional(spec, "1", "NAME", "its name, or its address");
+            "Explains the state of a VRRP instance, a VIP, a real server or a service.",
+            "For an instance or a VIP, it shows which director is the master, and why. The"
+                + " deciding factor is marked with '>'. For an announced VIP, it shows each"
+                + " condition of the announcement, and the routers that the route is exported to.",
+            "For a real server, it shows whether the server gets traffic, the result of"
+                + " each health check, and the server's history.",
+            "For a service, it shows whether clients are served. If they are not, it shows"
+                + " the evidence and the fix.");
+    spec.addPositional(
+        positional("0", "KIND", KindAlias.describe(KINDS)).completionCandidates(KINDS).build());
+    spec.addPositional(positional("1", "NAME", "the object's name or address").build());
     Output.declare(spec);
     Watch.declare(spec);
   }
 
-  private static void positional(CommandSpec spec, String index, String label, String text) {
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index(index)
-            .arity("1")
-            .required(true)
-            .paramLabel(label)
-            .type(String.class)
-            .description(text)
-            .build());
+  @Override
+  public List<Example> examples() {
+    return List.of(
+        new Example("Find out why a server gets no traffic", "sluice why server 192.0.2.21"),
+        new Example("Find out which director has a VIP, and why", "sluice why vip 192.0.2.10"),
+        new Example(
+            "Find out whether the clients of a service are served",
+            "sluice why service 192.0.2.10:80"));
+  }
+
+  private static PositionalParamSpec.Builder positional(String index, String label, String text) {
+    return PositionalParamSpec.builder()
+        .index(index)
+        .arity("1")
+        .required(true)
+        .paramLabel(label)
+        .type(String.class)
+        .description(text);
   }
 
   @Override
   public int run(ParseResult line, Context context) {
-    String kind = line.matchedPositionalValue(0, "");
+    String kind = KindAlias.resolve(line.matchedPositionalValue(0, ""));
     String name = line.matchedPositionalValue(1, "");
     if (!WhyAnswer.KINDS.contains(kind)) {
       throw CommandException.usage(
-          "why: unknown kind '" + kind + "'; expected " + String.join(" or ", WhyAnswer.KINDS));
+          "why: unknown kind '" + kind + "'; expected " + KindAlias.describe(KINDS));
     }
     Output output = Output.of(line);
     return Watch.show(

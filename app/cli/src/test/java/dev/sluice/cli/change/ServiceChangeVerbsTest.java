@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the verbs that change services ask of the daemon, and what they print. */
 class ServiceChangeVerbsTest {
@@ -49,6 +50,26 @@ class ServiceChangeVerbsTest {
   private static ServiceChangesAnswer changed(boolean dryRun) {
     return new ServiceChangesAnswer(
         7, dryRun, null, false, List.of("10.0.0.1:80 of 192.0.2.10:80/tcp is other"), null);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "drain KIND web1 --service web",
+        "undrain KIND web1",
+        "maintenance KIND web1",
+        "set KIND web1 weight 5",
+        "add KIND 10.0.0.3 --service web",
+        "remove KIND web1",
+        "reset KIND web1"
+      })
+  void serverMeansTheSameAsReal(String line) throws IOException {
+    CommandLine real = run(changed(false), line.replace("KIND", "real"));
+    CommandLine server = run(changed(false), line.replace("KIND", "server"));
+
+    assertThat(server.exitCode()).as(server.err()).isZero();
+    assertThat(server).isEqualTo(real);
+    assertThat(asked).hasSize(2).containsOnly(asked.getFirst());
   }
 
   @ParameterizedTest

@@ -372,7 +372,7 @@ public class StatusTextTest {
     assertThat(new StatusText(report, ProblemReports.NOW, false).peers())
         .isEqualTo(
             """
-              192.0.2.2  its connections here: in step  ours there: in step
+              lb2 (192.0.2.2)  receiving: in sync  sending: in sync
                   its Trouble: shop is down
                       CRITICAL service_down for 41s; remedy there: start its servers
                   its Trouble: 192.0.2.1:443/tcp: 1 of 2 servers is down (and 198 more like it)

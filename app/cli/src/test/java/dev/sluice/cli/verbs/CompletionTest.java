@@ -14,15 +14,17 @@ class CompletionTest {
       sluice() {
         case "$*" in
           'help --names instance') printf '%s\\n' VI_1 VI_2 '$(touch /dev/full)' ;;
+          'help --names server') printf '%s\\n' web1 web2 ;;
           'help --names service') printf '%s\\n' 192.0.2.10:80 192.0.2.10:443 '[2001:db8::1]:80' ;;
         esac
       }
       """;
 
+  private static final String BASH = Completion.bash();
+
   /** The offers for a line that bash has cut into words; the last one is being typed. */
   private static List<String> offers(String... words) throws IOException {
-    StringBuilder script =
-        new StringBuilder(DAEMON).append(Completion.bash()).append("COMP_WORDS=(");
+    StringBuilder script = new StringBuilder(DAEMON).append(BASH).append("COMP_WORDS=(");
     for (String word : words) {
       script.append('\'').append(word).append("' ");
     }
@@ -45,6 +47,34 @@ class CompletionTest {
         .containsExactly("VI_1", "VI_2", "$(touch /dev/full)");
     assertThat(offers("sluice", "why", "instance", "VI_2")).containsExactly("VI_2");
     assertThat(offers("sluice", "why", "instance", "--js")).containsExactly("--json");
+  }
+
+  @Test
+  void everyCommandAndOptionIsOffered() throws IOException {
+    assertThat(offers("sluice", "")).isEqualTo(Verbs.names());
+    String zsh = Completion.zsh();
+    for (String verb : Verbs.names()) {
+      List<String> options = HelpTest.publicOptions(verb);
+      assertThat(offers("sluice", verb, "-")).as(verb).containsAll(options);
+      int start = zsh.indexOf("\n  " + verb + ")\n");
+      assertThat(zsh.substring(start, zsh.indexOf(";;\n", start)))
+          .contains(options.stream().map(option -> "'" + option + "[").toList());
+    }
+  }
+
+  @Test
+  void theWordsOfAnArgumentAreOffered() throws IOException {
+    assertThat(offers("sluice", "realserver", "s")).containsExactly("script");
+    assertThat(offers("sluice", "demo", "k")).containsExactly("kubernetes");
+    assertThat(offers("sluice", "announce-config", "")).contains("bird", "frr");
+    assertThat(offers("sluice", "get", "serve")).containsExactly("servers");
+    assertThat(offers("sluice", "ipvsadm", "--add-ser")).contains("--add-service");
+    assertThat(offers("sluice", "switchover", "VI")).containsExactly("VI_1", "VI_2");
+    for (String verb :
+        List.of("why", "drain", "undrain", "maintenance", "set", "remove", "reset")) {
+      assertThat(offers("sluice", verb, "")).contains("server", "real", "service");
+      assertThat(offers("sluice", verb, "server", "")).containsExactly("web1", "web2");
+    }
   }
 
   @Test

@@ -22,8 +22,7 @@ class ManualPagesTest {
       assertThat(pages.verb(verb)).contains("sluice " + escaped, ".SH \"OPTIONS\"", "2026");
       assertThat(pages.overview()).contains("sluice\\-" + escaped + "(8)");
     }
-    assertThat(pages.verb("status"))
-        .contains("\\fB\\-o, \\-\\-output FORM\\fR\ntable, wide or json");
+    assertThat(pages.verb("status")).contains("\\fB\\-o, \\-\\-output FORM\\fR\nthe output format");
   }
 
   @Test
@@ -47,11 +46,13 @@ class ManualPagesTest {
     CommandLine result = CommandLine.run("help", "--write-share", share.toString());
     assertThat(result.exitCode()).isZero();
     assertThat(Files.readString(share.resolve("bash-completion/completions/sluice")))
-        .contains("status) words=\"-o --output --json --watch -h --help --runtime-dir\"");
+        .contains(
+            "status) words=\"-o --output --json --watch -h --help --runtime-dir --pid-file\"");
     assertThat(Files.readString(share.resolve("zsh/vendor-completions/_sluice")))
         .startsWith("#compdef sluice\n")
         .contains(
-            "'why:explain the state of a VIP, service or server'", "(instance vip real service)");
+            "'why:explain the state of a VIP, service or server'",
+            "(instance vip server real service)");
     assertThat(share.resolve("man/man8/sluice-run.8")).exists();
     assertThat(share.resolve("man/man5/sluice.conf.5")).exists();
     assertThat(share.resolve("sluice/keywords.json")).exists();

@@ -41,6 +41,10 @@ class WhyVerbTest {
   private final List<String> asked = new ArrayList<>();
 
   private CommandLine why(DaemonApi daemon, String words) throws IOException {
+    return run(daemon, "why " + words);
+  }
+
+  private CommandLine run(DaemonApi daemon, String words) throws IOException {
     var runtime = RuntimeDir.of(folder.toString(), Map.of());
     DaemonApi noting =
         (request, network) -> {
@@ -48,7 +52,7 @@ class WhyVerbTest {
           return daemon.answer(request, network);
         };
     try (ControlServer _ = ControlServer.open(runtime, noting)) {
-      return CommandLine.run(("why " + words + " --runtime-dir " + folder).split(" ", -1));
+      return CommandLine.run((words + " --runtime-dir " + folder).split(" ", -1));
     }
   }
 
@@ -85,6 +89,16 @@ class WhyVerbTest {
       assertThat(now.exitCode()).as(now.err()).isZero();
       assertThat(before).isEqualTo(now);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"why KIND 10.0.0.11", "get KINDs --json", "help --names KIND"})
+  void serverMeansTheSameAsReal(String line) throws IOException {
+    DaemonApi daemon = (request, _) -> newer(request);
+    CommandLine server = run(daemon, line.replace("KIND", "server"));
+
+    assertThat(server.out()).as(server.err()).contains("10.0.0.11");
+    assertThat(server).isEqualTo(run(daemon, line.replace("KIND", "real")));
   }
 
   @Test
