@@ -117,7 +117,8 @@ public final class Main {
     boolean keepalived = OwnCommandLine.calledKeepalived();
     if (pidFile != null
         && (keepalived || (!words.isEmpty() && words.getFirst().matches("run|-.*")))) {
-      throw CommandException.usage(PID_FILE + " picks a running daemon; to start one, use --pid");
+      throw CommandException.usage(
+          PID_FILE + " selects a running daemon; to set the pid file of a new daemon, use --pid");
     }
     if (keepalived || (!words.isEmpty() && words.getFirst().startsWith("-"))) {
       KeepalivedCompat.assumeName(keepalived);

@@ -58,8 +58,8 @@ class RemedySyntaxTest {
   private static final Pattern PLACEHOLDER =
       Pattern.compile(
           VALUE
-              + "|…|\\.\\.\\.|\\b(VIP:PORT|ADDRESS|CLIENT|CODE|DEVICE|DIR|FILE|INTERFACE|KEYWORD"
-              + "|LENGTH|N|NAME|NET|NETWORK|NUMBER|PORT|SECONDS|SERVER|SITE|VERB|VIP)\\b");
+              + "|…|\\.\\.\\.|\\b(VIP:PORT|ADDRESS|CLIENT|CODE|COMMAND|DEVICE|DIR|FILE|INTERFACE|KEYWORD"
+              + "|LENGTH|N|NAME|NET|NETWORK|NUMBER|PORT|SECONDS|SERVER|SITE|VIP)\\b");
 
   /** A text is accepted if it parses with any of these in the place of each placeholder. */
   private static final List<String> SAMPLES =

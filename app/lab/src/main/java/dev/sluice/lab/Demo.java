@@ -25,6 +25,7 @@ public final class Demo {
 
   /** The scenarios besides the default one. */
   public static final List<String> SCENARIOS = List.of("nginx", "sites", "kubernetes");
+
   private static final List<String> OPTIONS = List.of("--hold", "--web", "--json");
   private static final String SYNOPSIS =
       "usage: sluice demo [nginx|sites|kubernetes] [--hold] [--web] [-o json]";

@@ -121,7 +121,7 @@ public final class HttpApi implements AutoCloseable {
     OpenListener server = open.get(listener);
     if (server != null) {
       server.close();
-      LOG.log(System.Logger.Level.INFO, "HTTP at {0} has ended", listener);
+      LOG.log(System.Logger.Level.INFO, "stopped serving HTTP at {0}", listener);
     }
     return true;
   }
@@ -130,7 +130,7 @@ public final class HttpApi implements AutoCloseable {
   private @Nullable Diagnosis opened(Listener listener) {
     if (Exposure.of(listener) == null) {
       return new Diagnosis(
-          "other machines reach it, so it needs TLS",
+          "other machines can reach this address, so it needs TLS",
           "write 'certificate FILE' and 'key FILE' into the block api, or 'plain' for health and metrics only");
     }
     try {
@@ -148,7 +148,7 @@ public final class HttpApi implements AutoCloseable {
   private static String reason(IOException e) {
     String message = String.valueOf(e.getMessage());
     if (message.contains("in use")) {
-      return "another program has this port, which 'ss -ltnp' names";
+      return "another program uses this port; 'ss -ltnp' shows which";
     }
     return message.contains("assign") ? "no device has this address" : message;
   }

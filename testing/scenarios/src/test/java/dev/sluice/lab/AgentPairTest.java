@@ -68,7 +68,8 @@ class AgentPairTest {
     pair.b.awaitOutput(
         "why real " + SECOND_SERVER, "the header X-Weight reported 'maint', but no other server");
     pair.b.awaitOutput("status", "reported '50% down'", "but no other server");
-    pair.b.awaitOutput("why service " + VIP + ":80", "wants no new clients", "but no other server");
+    pair.b.awaitOutput(
+        "why service " + VIP + ":80", "has asked to be drained", "but no other server");
     agent.set("up drain\n");
     header.set("drain");
     awaitWeights(pair.both(), 50, 100);

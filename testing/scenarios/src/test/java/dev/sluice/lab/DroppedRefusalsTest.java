@@ -34,7 +34,7 @@ class DroppedRefusalsTest {
     assertThat(realserver(server, "add", vip, "--drop-refusals", "80,443"))
         .contains("port 80, 443: dropped");
     assertThat(realserver(server, "add", vip, "--drop-refusals", "443,80"))
-        .contains("port 80, 443: were dropped already");
+        .contains("port 80, 443: already dropped");
     assertThat(realserver(server, "add", vip)).contains("port 80, 443: still dropped");
     assertRefused(client, vip, 81);
     assertRefused(client, network + "2", 80);

@@ -151,7 +151,7 @@ class HttpTest {
     Await.until(
         "the broken file to be reported",
         Lab.PATIENCE,
-        () -> director.verb("status").out().contains("the certificate from before stays in use"),
+        () -> director.verb("status").out().contains("the previous certificate stays in use"),
         director.process()::log);
     assertThat(ask(director, "-k", url)).endsWith("200");
 

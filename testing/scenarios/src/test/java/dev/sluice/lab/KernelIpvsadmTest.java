@@ -150,7 +150,7 @@ class KernelIpvsadmTest {
     Files.writeString(Files.createDirectories(runtime.resolve("state")).resolve("plane"), "xdp\n");
     assertThat(run(host, ours("--runtime-dir", runtime.toString()), "-A -f 7", ""))
         .startsWith("255")
-        .contains("no daemon answers", "forwards by XDP");
+        .contains("no daemon answers", "uses the eBPF data plane");
     assertThat(host.exec("ipvsadm", "-Sn")).isEmpty();
   }
 

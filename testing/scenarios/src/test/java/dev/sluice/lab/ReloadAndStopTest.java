@@ -48,7 +48,7 @@ class ReloadAndStopTest {
         .contains("(1 error), see 'sluice check", "unknown keyword 'priorty'");
     assertThat(director.verb("status").out()).contains("unknown keyword 'priorty'");
 
-    assertThat(director.verb("reload", "--dry-run").orThrow()).contains("would be taken");
+    assertThat(director.verb("reload", "--dry-run").orThrow()).contains("would be accepted");
     director.configure("vrrp_instance web {\n");
     Command.Result tested = director.verb("reload", "--dry-run");
     assertThat(tested.status()).isEqualTo(1);

@@ -103,12 +103,12 @@ class SwitchoverTest {
     done(a.verb("switchover", "web"), "10.98.0.2 is MASTER");
     b.process().kill();
     a.awaitMaster("web", VIP);
-    assertThat(a.verb("status").out()).doesNotContain("on standby");
+    assertThat(a.verb("status").out()).doesNotContain("drained for");
   }
 
   /** Through adverts of a lower master, a reload and a restart. */
   private static void standsBackUntilItIsCalled(Director director) {
-    assertThat(director.verb("status").out()).contains("on standby for");
+    assertThat(director.verb("status").out()).contains("drained for");
     assertThat(director.verb("reload").status()).isZero();
     director.process().terminate(Lab.PATIENCE);
     director.start();

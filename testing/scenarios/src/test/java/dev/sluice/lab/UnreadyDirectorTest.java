@@ -96,7 +96,7 @@ class UnreadyDirectorTest {
     assertThat(forced.out())
         .contains("this director stays on standby until 'sluice undrain director'");
     lab.await("b to have the address", () -> pair.b.holds(VIP));
-    assertThat(a.verb("status").out()).contains("on standby for");
+    assertThat(a.verb("status").out()).contains("drained for");
 
     pair.servers.forEach(server -> server.exec("nft", "delete table inet f"));
     pair.lab.await("the way back", () -> a.verb("undrain", "director").status() == 0);

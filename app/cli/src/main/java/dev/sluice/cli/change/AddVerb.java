@@ -18,9 +18,8 @@ public final class AddVerb implements Verb {
   public void declare(CommandSpec spec) {
     ServiceChangeCall.declare(
         spec,
-        "'add server ADDRESS' adds a real server to the service that --service names."
-            + " The new server gets the settings and health checks of the service's first"
-            + " server.",
+        "'add server ADDRESS --service VIP:PORT' adds a real server to a service. The"
+            + " new server gets the settings and health checks of the service's first server.",
         "'add service FILE' adds the virtual_server block in FILE. If FILE is -, the"
             + " block is read from standard input.");
     ServiceChangeCall.option(spec, "N", "weight of the real server (default: 1)", "--weight");

@@ -67,7 +67,7 @@ final class ServerWaitCall {
           .println(
               until == ServerWait.Until.UP
                   ? "it is up and gets clients"
-                  : answer.idle() > 0 ? "no connection is in use" : "no connection is left");
+                  : answer.idle() > 0 ? "only idle connections are left" : "no connection is left");
       return ExitCode.OK;
     }
     for (String reason : answer.waitingFor()) {

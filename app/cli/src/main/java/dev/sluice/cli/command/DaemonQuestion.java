@@ -71,7 +71,7 @@ public final class DaemonQuestion {
               + signal
               + " "
               + pid
-              + "' asks for the same");
+              + "' has the same effect");
     }
   }
 

@@ -53,7 +53,7 @@ public final class DurationParser {
     long seconds = Long.parseLong(matcher.group(1)) * unit;
     if (seconds > ChangeReader.MAX_DEADLINE_SECONDS) {
       throw CommandException.usage(
-          where + ": '" + text + "' is too long: leave the option out to mean for ever");
+          where + ": '" + text + "' is too long: omit the option for no time limit");
     }
     return seconds;
   }

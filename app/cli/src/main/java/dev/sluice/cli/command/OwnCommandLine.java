@@ -29,7 +29,8 @@ public final class OwnCommandLine {
     }
     return jvm()
         .orElseThrow(() ->
-            CommandException.failed("cannot tell how this process was started: is /proc mounted?"));
+            CommandException.failed(
+                "cannot read the command line of this process: is /proc mounted?"));
   }
 
   /** Whether the launcher was called by the name {@code keepalived}. */

@@ -140,7 +140,9 @@ public final class Watch {
     String now = String.valueOf(last);
     if (screen) {
       Screen.draw(
-          trouble.isEmpty() ? now : "sluice: " + trouble + "\nThe last one, of " + at + ":\n" + now,
+          trouble.isEmpty()
+              ? now
+              : "sluice: " + trouble + "\nThe last answer, from " + at + ":\n" + now,
           terminal.raw());
     } else if (!trouble.isEmpty()) {
       if (troubleBefore.isEmpty()) {

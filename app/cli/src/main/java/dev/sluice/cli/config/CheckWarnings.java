@@ -46,8 +46,8 @@ final class CheckWarnings {
                 "fwmark-without-match",
                 loaded.positions().of("virtual_server " + label).orElse(null),
                 "virtual_server " + label + " has no match line",
-                "it gets no traffic by its mark: the eBPF plane sees packets before the firewall"
-                    + " marks them",
+                "the service gets no traffic, because the eBPF data plane sees packets before"
+                    + " the firewall marks them",
                 "repeat the firewall's rule as 'match destination ADDRESS port N'; or 'lvs_plane"
                     + " ipvs'"));
       }

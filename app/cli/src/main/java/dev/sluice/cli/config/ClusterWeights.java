@@ -132,7 +132,8 @@ final class ClusterWeights {
                 backup.director,
                 backup.priority(0)),
         "this weight never moves the VIP",
-        "choose a weight larger than the distance of %d, or none: then the failure is a FAULT"
+        ("choose a weight larger than the priority difference of %d, or omit the weight,"
+                + " so that a failure causes FAULT")
             .formatted(master.priority(0) - backup.priority(0)),
         false,
         List.of());

@@ -86,7 +86,8 @@ public final class ReloadVerb implements Verb {
     if (output == Output.JSON) {
       out.println(Api.toJson(answer));
     } else if (possible) {
-      out.println(answer.configFile() + " would be taken: " + ReloadAnswer.words(answer.changes()));
+      out.println(
+          answer.configFile() + " would be accepted: " + ReloadAnswer.words(answer.changes()));
     } else {
       throw CommandException.failed(
           answer.configFile().isEmpty()

@@ -42,7 +42,7 @@ public final class RollbackVerb implements Verb {
     spec.addOption(
         OptionSpec.builder("--force")
             .type(boolean.class)
-            .description("with --all: override the same safeguards as 'apply --all --force'")
+            .description("with --all: override the same safeguards as 'apply FILE --all --force'")
             .build());
     spec.addPositional(
         PositionalParamSpec.builder()

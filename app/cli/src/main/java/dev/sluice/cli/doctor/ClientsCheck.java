@@ -162,6 +162,6 @@ public final class ClientsCheck {
         who + " has the address, too",
         "it is MASTER as well",
         "sluice why vip " + vip,
-        "sluice status, in half a minute: it names the cause");
+        "run 'sluice status' in half a minute to see the cause");
   }
 }

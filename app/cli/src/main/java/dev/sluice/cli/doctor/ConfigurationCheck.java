@@ -68,7 +68,7 @@ final class ConfigurationCheck {
             .sorted(Comparator.comparing(Diagnostic::severity).reversed())
             .toList();
     if (!subject.loaded().verdict().startable()) {
-      findings.add(Finding.fail("file", "the daemon does not start with it", check));
+      findings.add(Finding.fail("file", "the daemon would not start with this file", check));
     } else if (all.isEmpty()) {
       findings.add(Finding.ok("file", subject.file() + " is clean"));
     }
@@ -121,9 +121,10 @@ final class ConfigurationCheck {
               "its source address "
                   + Addresses.text(source)
                   + " is not on this machine: the instance stays in FAULT",
-              "write one that 'ip address' shows into "
+              "put an address of this machine (see 'ip address') into "
                   + (unicast ? "unicast_src_ip" : "mcast_src_ip")
-                  + ", or add it to an interface in the saved network configuration"));
+                  + ", or add the missing address to an interface in the saved network"
+                  + " configuration"));
     }
   }
 

@@ -107,14 +107,14 @@ public final class Doctor {
     if (bpf.tcx()) {
       findings.add(Finding.ok("tcx", "present"));
     } else {
-      findings.add(Finding.ok("tcx", "absent (Linux 6.6 has it): interfaces get clsact instead"));
+      findings.add(Finding.ok("tcx", "not available before Linux 6.6; sluice uses clsact instead"));
     }
     findings.add(
         bpf.typeInformation()
             ? Finding.ok("btf", "present")
             : Finding.warn(
                 "btf",
-                "absent: such a Linux 6.1 refuses sluice's programs",
+                "missing: without BTF, Linux 6.1 refuses sluice's eBPF programs",
                 "use a kernel built with CONFIG_DEBUG_INFO_BTF"));
     if (!bpf.fileSystem()) {
       findings.add(

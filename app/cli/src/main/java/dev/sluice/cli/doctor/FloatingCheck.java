@@ -30,8 +30,8 @@ final class FloatingCheck {
     if (answer instanceof ProviderAnswer.Holder read) {
       String permission =
           settings.provider().hasDryRun()
-              ? "may take it"
-              : "can read it; only a switchover shows whether it may take it";
+              ? "has permission to move it"
+              : "can read it; only a switchover can test the permission to move it";
       return Finding.ok(
           subject,
           "floating address, %s; this director (%s) %s"

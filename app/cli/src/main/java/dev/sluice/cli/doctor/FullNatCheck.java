@@ -80,10 +80,10 @@ public final class FullNatCheck {
     return Finding.warn(
         "full NAT",
         Addresses.text(server)
-            + " is reached by "
+            + " is reached through "
             + device
-            + ", which has no virtual address: a takeover ends the connections there, as"
-            + " only this director has the address that servers see",
+            + ", which has no virtual address: a failover breaks its connections, because"
+            + " only this director has the source address that the server sees",
         "in a vrrp_instance: virtual_ipaddress_excluded { ADDRESS dev " + device + " }");
   }
 

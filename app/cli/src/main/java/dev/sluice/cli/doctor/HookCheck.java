@@ -38,8 +38,9 @@ final class HookCheck {
       check.findings.add(
           Finding.ok(
               "native xdp",
-              "pays if small packets or SYN floods saturate a CPU (%soft in 'mpstat -P ALL'), and"
-                  + " hides forwarded packets from tcpdump; to use it: lvs_settings { native_xdp "
+              "helps if small packets or SYN floods saturate a CPU (%soft in 'mpstat -P"
+                  + " ALL'), but hides forwarded packets from tcpdump; to use it: lvs_settings {"
+                  + " native_xdp "
                   + String.join(" ", check.candidates)
                   + " }"));
     }
@@ -58,7 +59,8 @@ final class HookCheck {
               name,
               describe(
                   device,
-                  "native XDP is inherited, and ends when sluice is stopped, which may reset the link"),
+                  "native XDP is still attached from the previous daemon; stopping sluice"
+                      + " detaches it, which may reset the link"),
               "to keep it: lvs_settings { native_xdp " + name + " }"));
     } else if (fellBack && (device.driver() != null || chosen.contains(name))) {
       findings.add(
@@ -88,7 +90,8 @@ final class HookCheck {
     boolean xdp = chosen.contains(device.name());
     if (xdp) {
       String cost = XdpDrivers.cost(Objects.requireNonNullElse(device.driver(), ""));
-      String fact = "native XDP is tried, which " + cost + "; else forwards by " + tc;
+      String fact =
+          "sluice will try native XDP, which " + cost + "; if that fails, it forwards by " + tc;
       findings.add(Finding.ok(device.name(), describe(device, fact)));
     } else {
       atTc(device, tc);

@@ -71,13 +71,15 @@ final class OtherDaemonsCheck {
                   + option(s.protocol())
                   + " "
                   + place
-                  + "; if ipvsadm is sluice's here (sluice-compat), restart the machine");
+                  + "; if sluice-compat has replaced ipvsadm on this machine, reboot instead");
         }
       }
     }
     return Finding.warn(
         "ip_vs",
-        "the kernel's IPVS holds " + services.size() + " service(s); none may be one of sluice's",
+        "the kernel's IPVS holds "
+            + services.size()
+            + " service(s); make sure that sluice's configuration has none of them",
         "ipvsadm -Ln");
   }
 

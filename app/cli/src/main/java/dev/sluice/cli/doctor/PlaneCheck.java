@@ -73,7 +73,7 @@ public record PlaneCheck(
    */
   static PlaneCheck of(PlaneForecast forecast, @Nullable String ipvsLack) {
     PlaneDecision next = forecast.decision();
-    String chosen = next.kind().word() + " is chosen, as " + next.reason();
+    String chosen = planeName(next) + " is chosen, because " + next.reason();
     String failure = forecast.failure();
     if (next.ipvs()) {
       Finding usable =
@@ -99,5 +99,10 @@ public record PlaneCheck(
                 failure + ": nothing can be forwarded here, while VRRP, checks and scripts work",
                 "run as root on Linux 6.1 or later, or set 'lvs_plane ipvs'"),
         List.of());
+  }
+
+  private static String planeName(PlaneDecision decision) {
+    String word = decision.kind().word();
+    return word.equals("xdp") ? "eBPF" : word;
   }
 }

@@ -36,7 +36,7 @@ public final class TroubleCheck {
           Finding.warn(
               SUBJECT,
               "and " + (missing.size() - NAMED) + " more",
-              "'sluice status --json' has them all"));
+              "'sluice status -o wide' lists all problems"));
     }
     return findings;
   }

@@ -7,9 +7,9 @@ final class Help {
   /** The page. */
   static String text() {
     return """
-    ipvsadm (sluice): virtual services of the running sluice daemon, in ipvsadm's language
+    ipvsadm (sluice): virtual services of the running sluice daemon, with the options of ipvsadm
 
-    A command comes first, its options in any order after it:
+    The command comes first, followed by its options in any order:
       ipvsadm -A|-E SERVICE [-s SCHEDULER] [-b FLAGS] [-p [SECONDS]] [-M NETMASK] [--pe NAME] [-o]
       ipvsadm -D SERVICE
       ipvsadm -a|-e SERVICE -r SERVER [-g|-i|-m|-b] [-w WEIGHT] [-x UPPER] [-y LOWER] [TUNNEL]
@@ -24,34 +24,49 @@ final class Help {
     Commands
       -A --add-service      -E --edit-service     -D --delete-service
       -a --add-server       -e --edit-server      -d --delete-server
-      -P --add-laddr        -Q --del-laddr        -G --get-laddr: local addresses, for -b
-      -L --list (-l)        -Z --zero             -C --clear: the rules made by hand
-      -S --save: as lines that -R reads; with --full nothing is lost: thresholds, order, large marks
-      -R --restore: a command per line from standard input; the first wrong line ends it
-      --set: seconds without a packet until a connection is forgotten; 0 leaves one as it is
-      -h --help             -v --version
+      -P --add-laddr        -Q --del-laddr        -G --get-laddr (local addresses for full NAT)
+      -L --list (-l)        -Z --zero             -h --help             -v --version
+      -C --clear            remove all rules that were added with ipvsadm
+      -S --save             print the rules for -R; --full keeps thresholds, order and large marks
+      -R --restore          read one command per line from standard input; stop at the first error
+      --set TCP TCPFIN UDP  set the idle timeouts in seconds; 0 leaves a timeout unchanged
 
     SERVICE
-      -t --tcp-service, -u --udp-service, --sctp-service HOST[:PORT]; [ADDRESS]:PORT for IPv6;
-        no port, or 0: every port, with -p only
-      -f --fwmark-service MARK, then -6 --ipv6 for the mark's IPv6 packets
-      -s --scheduler (default: wlc)    -b --sched-flags: sh-fallback, sh-port, mh-fallback, mh-port
-      -p --persistent: a client keeps its server, SECONDS (360)    -M --netmask: of such clients
-      --pe sip: the call, not the client, keeps its server         -o --ops: each datagram anew
+      -t --tcp-service, -u --udp-service, --sctp-service HOST[:PORT]
+                            write [ADDRESS]:PORT for IPv6; no port, or 0, means all ports and needs -p
+      -f --fwmark-service MARK
+                            add -6 (--ipv6) for IPv6 packets
+      -s --scheduler        the scheduler (default: wlc)
+      -b --sched-flags      sh-fallback, sh-port, mh-fallback or mh-port
+      -p --persistent       send a client to the same server for SECONDS (default: 360)
+      -M --netmask          with -p: treat all clients of a network of this size as one client
+      --pe sip              with -p: choose the server by SIP Call-ID instead of client address
+      -o --ops              schedule each UDP datagram separately
 
-    SERVER: -r --real-server HOST[:PORT] (the service's port)
-      -g --gatewaying: direct routing (default)    -i --ipip: tunnel    -m --masquerading: NAT
-      -b --fullnat: full NAT, as DPVS has it       -z --laddr: an address of this machine
-      -w --weight (1); 0: no new connections
-      -x --u-threshold, -y --l-threshold: no new connections from so many on, until fewer than these
+    SERVER
+      -r --real-server HOST[:PORT]
+                            the default port is the service's port
+      -g --gatewaying       direct routing (default)
+      -i --ipip             tunnel
+      -m --masquerading     NAT
+      -b --fullnat          full NAT, as in DPVS
+      -z --laddr            with -P and -Q: an address of this machine
+      -w --weight           the weight (default: 1); 0 means no new connections
+      -x --u-threshold      stop new connections when the server has this many connections
+      -y --l-threshold      allow new connections again when the server has fewer than this many
       TUNNEL: --tun-type ipip|gue|gre  --tun-port PORT (gue)  --tun-nocsum | --tun-csum | --tun-remcsum
-      -E and -e replace everything: what is not given gets its default.
 
     Lists
-      -n --numeric: no names    -c --connection: entries    -X --exact: whole numbers    --nosort
+      -n --numeric          print addresses and ports instead of names
+      -c --connection       list the connections
+      -X --exact            print exact numbers instead of rounded ones
+      --nosort              do not sort the list
 
-    Services of the configuration are listed here and changed there. Rules made here are marked in
-    'sluice status', survive a reload and the death of the daemon, and end when it is stopped.
+    -E and -e replace all settings: an option that you omit returns to its default.
+
+    Services from the configuration file are listed, but can only be changed in that file. Rules that
+    you add with ipvsadm are marked in 'sluice status'. They survive a reload and a crash of the
+    daemon, and are removed when the daemon is stopped.
     """;
   }
 }

@@ -64,7 +64,8 @@ final class KernelIpvsAccess implements IpvsAccess {
       // one.
       throw refusal(
           Files.exists(LOADED)
-              ? "\nsluice: it forwards by XDP; to work on the kernel's IPVS instead: rm "
+              ? "\nsluice: this machine uses the eBPF data plane; to work on the kernel's IPVS"
+                  + " instead: rm "
                   + LastPlane.file(runtime)
               : "");
     }

@@ -67,7 +67,7 @@ final class Restore {
     try {
       for (String line = in.readLine(); line != null; line = in.readLine()) {
         if (!take(line)) {
-          err.println("sluice: the table is as it was");
+          err.println("sluice: no rule was changed");
           return code;
         }
       }
@@ -145,7 +145,7 @@ final class Restore {
       if (c >= 0x7f) {
         return String.format(
             Locale.ROOT,
-            "sluice: character %d is no plain one: %s (U+%04X); type it anew",
+            "sluice: character %d is not plain ASCII: %s (U+%04X); type the line again",
             i + 1,
             String.valueOf(Character.getName(c)).toLowerCase(Locale.ROOT),
             (int) c);

@@ -83,7 +83,7 @@ final class Background {
             daemon.exitValue(),
             "the daemon did not start (status "
                 + daemon.exitValue()
-                + "); its reasons stand above, or in the system's log");
+                + "); the reason is printed above, or is in the system log");
       }
     }
     throw CommandException.failed(
@@ -93,7 +93,7 @@ final class Background {
             + runtime.controlSocket()
             + " after "
             + PATIENCE_SECONDS
-            + " s; it is left running: look at the system's log");
+            + " s; it is still running; see the system log");
   }
 
   /** The status of the daemon with this pid; null: it does not answer yet. */

@@ -35,7 +35,7 @@ public final class KeepalivedCommand {
       throw CommandException.usage(
           e.getMessage()
               + (KeepalivedCompat.isService() ? "; see " + serviceOptions() : "")
-              + "; 'sluice help' lists verbs and options");
+              + "; see 'sluice help'");
     }
     return switch (options.action()) {
       case HELP -> {
@@ -45,7 +45,11 @@ public final class KeepalivedCommand {
       case VERSION -> {
         // Monitors read from standard error which signals and dumps there are. Puppet reads both
         // streams, and wants this line first.
-        terminal.err().println("Keepalived v2.4.3 is what its options and files are those of");
+        terminal
+            .err()
+            .println(
+                "Keepalived v2.4.3 compatible: sluice accepts its options and configuration"
+                    + " files");
         terminal.err().println("Config options: --enable-vrrp --enable-lvs --enable-json");
         terminal.err().flush();
         terminal.out().println("sluice " + BuildVersion.text());
@@ -68,7 +72,7 @@ public final class KeepalivedCommand {
     String file = options.configFile();
     if (file == null) {
       throw CommandException.usage(
-          "-t needs -f FILE: sluice never reads keepalived's own file unasked");
+          "-t needs -f FILE: sluice does not read keepalived.conf by default");
     }
     String log = options.testLog();
     return log == null

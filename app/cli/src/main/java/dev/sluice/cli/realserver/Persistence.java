@@ -115,11 +115,11 @@ public final class Persistence {
           throw CommandException.failed(
               "realserver --root: "
                   + folder
-                  + " leads out of "
+                  + " is a link that points outside "
                   + root
-                  + " to "
+                  + ", to "
                   + folder.toRealPath()
-                  + "; call it inside the image (chroot) instead");
+                  + "; run the command inside the image (chroot) instead");
         }
       } catch (IOException e) {
         throw failure("read", folder, e);

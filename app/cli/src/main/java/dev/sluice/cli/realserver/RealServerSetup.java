@@ -80,7 +80,7 @@ public final class RealServerSetup {
         machine.removeFromLoopback(vip);
       }
       memory.vips().remove(vip);
-      report.accept(hostPrefix(vip) + " on lo: " + (there ? "removed" : "was not there"));
+      report.accept(hostPrefix(vip) + " on lo: " + (there ? "removed" : "already absent"));
     }
     if (memory.vips().isEmpty()) {
       restore(memory);
@@ -88,7 +88,8 @@ public final class RealServerSetup {
       memory.links().clear();
     } else {
       List<String> left = memory.vips().stream().map(Addresses::text).toList();
-      report.accept("sysctls: as they are, for " + String.join(", ", left));
+      report.accept(
+          "sysctls: unchanged, because they are still needed for " + String.join(", ", left));
     }
     file.write(memory);
   }

@@ -51,7 +51,7 @@ final class RefusalFilter {
     if (rule.ports().isEmpty()) {
       report(before, "sent again");
     } else {
-      report(rule, rule.equals(before) ? "were dropped already" : "dropped");
+      report(rule, rule.equals(before) ? "already dropped" : "dropped");
     }
   }
 

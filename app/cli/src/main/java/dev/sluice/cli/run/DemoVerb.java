@@ -23,7 +23,7 @@ public final class DemoVerb implements Verb {
                 + " real packets. Two directors share a VIP and balance over three web servers. A"
                 + " web server fails, the master fails, and both come back.",
             "The demo needs root, and removes everything that it creates. With -o json, it"
- + " prints a report that contains no name or address of this machine.")
+                + " prints a report that contains no name or address of this machine.")
         .footer("The exit status is 0 only if every step has succeeded.");
     spec.addPositional(
         PositionalParamSpec.builder()

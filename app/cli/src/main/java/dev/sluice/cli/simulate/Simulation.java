@@ -231,7 +231,11 @@ public final class Simulation {
         List<InetAddress> own = addresses.computeIfAbsent(router, _ -> new ArrayList<>());
         if (own.stream().anyMatch(a -> a.getAddress().length == address.getAddress().length)) {
           throw CommandException.usage(
-              "simulate: --address '" + text + "': " + router + " has one of this family already");
+              "simulate: --address '"
+                  + text
+                  + "': "
+                  + router
+                  + " already has an address of this family");
         }
         if (addresses.values().stream()
             .anyMatch(all ->

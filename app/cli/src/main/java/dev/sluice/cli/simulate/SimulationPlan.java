@@ -136,7 +136,7 @@ final class SimulationPlan {
     group.instances(router).forEach(instance -> devices.addAll(instance.devices()));
     if (parts.length < 2 || !devices.contains(parts[1])) {
       throw item.bad(
-          (parts.length < 2 ? "which interface?" : "nothing in it depends on " + parts[1])
+          (parts.length < 2 ? "which interface?" : "its configuration does not use " + parts[1])
               + " (known for "
               + parts[0]
               + ": "
@@ -174,7 +174,7 @@ final class SimulationPlan {
       throw item.bad("'" + parts[2] + "' is not a number");
     }
     if (value < -254 || value > 254) {
-      throw item.bad("a change lies between -254 and 254");
+      throw item.bad("the change must be between -254 and 254");
     }
     add(item.from(), new PlannedEvent.Priority(router, parts[1], value));
     if (item.until() >= 0) {

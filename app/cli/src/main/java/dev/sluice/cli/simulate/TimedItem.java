@@ -13,7 +13,7 @@ public record TimedItem(String option, String text, String what, long from, long
   public static TimedItem of(String option, String text) {
     int at = text.lastIndexOf('@');
     if (at <= 0) {
-      throw bad(option, text, "when? Add @5s, or @5s..8s for a while");
+      throw bad(option, text, "the time is missing: add @5s, or @5s..8s for a period");
     }
     String when = text.substring(at + 1);
     int dots = when.indexOf("..");

@@ -28,9 +28,9 @@ public final class PeerText {
           state == null ? "" : services(state, hasServices),
           wide ? some("received ", peer.taking().connections(), "") : "",
           wide ? some("sent ", peer.giving().connections(), "") : "",
-          some("", peer.unknown(), " of services that are not here"),
-          some("", peer.homeless(), " found no room"),
-          some("", peer.clashed(), " lost to port clashes"));
+          some("", peer.unknown(), " connections of services that this director lacks"),
+          some("", peer.homeless(), " connections did not fit into the table"),
+          some("", peer.clashed(), " connections lost to port conflicts"));
       troubleRows(table, state, now);
       if (state != null && state.sync() == SyncState.DOWN) {
         table.row("    " + peer.taking().reason());
@@ -51,9 +51,9 @@ public final class PeerText {
           "sending: " + way(peer.giving()),
           wide ? some("received ", peer.taking().connections(), "") : "",
           wide ? some("sent ", peer.giving().connections(), "") : "",
-          some("", peer.unknown(), " of services that are not here"),
-          some("", peer.homeless(), " found no room"),
-          some("", peer.clashed(), " lost to port clashes"));
+          some("", peer.unknown(), " connections of services that this director lacks"),
+          some("", peer.homeless(), " connections did not fit into the table"),
+          some("", peer.clashed(), " connections lost to port conflicts"));
       troubleRows(table, peer.state(), now);
     }
     return table.text();

@@ -75,7 +75,7 @@ public final class ServiceText {
       if (s.sorryServer() != null) {
         out.append("      sorry server ")
             .append(s.sorryServer())
-            .append(s.sorryServerActive() ? " takes all traffic now\n" : " is on standby\n");
+            .append(s.sorryServerActive() ? " takes all traffic now\n" : " is not in use\n");
       }
       if (s.failOpenActive()) {
         out.append("      ").append(ServerTrouble.FAILS_OPEN).append('\n');
@@ -177,7 +177,9 @@ public final class ServiceText {
       return "sluice reset " + o.words();
     }
     boolean more = o.weight() != null || o.added();
-    return "sluice undrain " + o.words() + (more ? " ('reset' undoes the rest too)" : "");
+    return "sluice undrain "
+        + o.words()
+        + (more ? " ('reset' also removes its other overrides)" : "");
   }
 
   /** The services alone, a line each. */

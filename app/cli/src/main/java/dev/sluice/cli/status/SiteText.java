@@ -48,7 +48,7 @@ final class SiteText {
     String meaning =
         switch (site.state()) {
           case DRAINED -> "until 'sluice undrain site " + site.name() + "'";
-          case UNKNOWN -> "an older sluice reports no more";
+          case UNKNOWN -> "its older version of sluice reports no details";
           default -> Boolean.FALSE.equals(site.healthy()) ? "clients should use other sites" : "";
         };
     return Stream.of(names(site, true), silent.isEmpty() ? "" : "no answer from " + silent, meaning)

@@ -221,8 +221,7 @@ public final class StatusText {
     }
     Long untold = plane.untold();
     if (untold != null && untold > 0) {
-      table.row(
-          "  untold " + untold + " (packets trimmed or dropped to protect the client's address)");
+      table.row("  packets trimmed or dropped to prevent a forged client address: " + untold);
     }
     return table.text();
   }

@@ -151,7 +151,7 @@ final class VrrpText {
     }
     if (v.standsBackSince() != null) {
       table.row(
-          "    on standby for "
+          "    drained for "
               + HumanUnits.since(v.standsBackSince(), now)
               + " after a switchover or drain; to end it: "
               + endOfStandby(v));

@@ -120,7 +120,7 @@ public final class TroubleText {
         return switch (sign.kind()) {
           case BEHIND_ROUTER -> "behind a router; ";
           case RETURNING -> "sends packets back to the director; ";
-          case NO_PORT -> "no free local port to it; ";
+          case NO_PORT -> "no free source port for full NAT; ";
           case REFUSED -> "refuses clients; ";
           // That of a service without any says it for all.
           default -> sign.nobody() ? "" : "its clients are not served; ";

@@ -100,7 +100,9 @@ final class HelpVerb implements Verb {
       return CommandException.usage(
           "there is no command '"
               + name
-              + "'; for the configuration keyword, run 'sluice check --explain " + name + "'");
+              + "'; for the configuration keyword, run 'sluice check --explain "
+              + name
+              + "'");
     }
     String meant =
         Verbs.equivalent(name)

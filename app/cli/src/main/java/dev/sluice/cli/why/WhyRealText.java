@@ -77,7 +77,7 @@ final class WhyRealText {
     if (r.silent()) {
       text.append("    passive_check stopped new connections to it: it did not answer clients\n");
     } else if (r.paused() != null) {
-      text.append("    it gets no new clients until its checks have a verdict: ")
+      text.append("    it gets no new clients until its checks have a result: ")
           .append(r.paused())
           .append('\n');
     }

@@ -122,7 +122,7 @@ final class WhyServiceText {
         ? ""
         : "  its servers see "
             + String.join(", ", s.localAddresses())
-            + " of this director (lb_kind FNAT), and need a way back to it\n";
+            + " of this director (lb_kind FNAT), and need a route back to it\n";
   }
 
   /** Also shows a shortage that lets some clients through, or that is over. */
@@ -183,7 +183,7 @@ final class WhyServiceText {
     var text = new StringBuilder();
     for (var r : s.reals()) {
       if (ServiceText.asksForDrain(r)) {
-        text.append("  %s wants no new clients: %s\n".formatted(r.label(), r.weightSource()));
+        text.append("  %s has asked to be drained: %s\n".formatted(r.label(), r.weightSource()));
       }
       if (r.pauseReason() != null) {
         text.append("  %s is paused: %s\n".formatted(r.label(), r.pauseReason()));
@@ -226,7 +226,7 @@ final class WhyServiceText {
       case ABSENT, UNROUTED ->
           "  no client comes here: neither a device nor a VRRP instance has "
               + s.vip()
-              + "; 'virtual_ipaddress' of an instance brings it\n";
+              + "; add it to 'virtual_ipaddress' of an instance\n";
       case null, default -> "";
     };
   }

@@ -133,7 +133,7 @@ class DoctorTest {
             new Device("eth1", "igb", true, 1500, Set.of(), false));
     assertThat(machine.examined())
         .noneMatch(f -> f.fact().contains("mtu 9000"))
-        .anyMatch(f -> f.fact().startsWith("pays if") && f.fact().endsWith("native_xdp eth1 }"));
+        .anyMatch(f -> f.fact().startsWith("helps if") && f.fact().endsWith("native_xdp eth1 }"));
     machine.file("lvs_settings {\nnative_xdp eth0\n}\n");
     assertThat(machine.examined()).anyMatch(f -> f.fact().contains("mtu 9000"));
   }
@@ -202,7 +202,7 @@ class DoctorTest {
     machine.plane = forecast(Kind.IPVS, refused, refused);
     assertThat(Doctor.failed(machine.examined())).isFalse();
     assertThat(machine.complaints())
-        .anyMatch(c -> c.startsWith("WARN plane: ipvs is chosen, as " + refused));
+        .anyMatch(c -> c.startsWith("WARN plane: ipvs is chosen, because " + refused));
     machine.plane = forecast(Kind.IPVS, "lvs_plane requests it", null);
     assertThat(machine.complaints()).isEmpty();
   }

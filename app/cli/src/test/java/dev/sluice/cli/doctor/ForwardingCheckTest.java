@@ -176,8 +176,8 @@ class ForwardingCheckTest {
     String file = instance(7, "192.0.2.10/24") + SERVICE.replace("DR", "FNAT");
     machine.file(file).address("eth1", "10.0.0.254", 24);
     assertThat(machine.complaints())
-        .anyMatch(
-            c -> c.startsWith("WARN full NAT: 10.0.0.1 is reached by eth1, which has no virtual"));
+        .anyMatch(c ->
+            c.startsWith("WARN full NAT: 10.0.0.1 is reached through eth1, which has no virtual"));
     machine.addresses.clear();
     machine.address("eth0", "10.0.0.254", 24);
     assertThat(machine.complaints()).noneMatch(c -> c.contains("full NAT"));

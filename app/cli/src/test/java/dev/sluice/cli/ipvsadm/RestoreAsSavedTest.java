@@ -60,7 +60,7 @@ class RestoreAsSavedTest {
     assertThat(replace(RULES)).isZero();
     assertThat(replace("# web\n-A -t 192.0.2.51:80\n-A –t 192.0.2.52:80\n")).isNotZero();
     assertThat(err.toString(StandardCharsets.UTF_8))
-        .contains("sluice: line 3: -A –t 192.0.2.52:80", "en dash (U+2013)", "as it was");
+        .contains("sluice: line 3: -A –t 192.0.2.52:80", "en dash (U+2013)", "no rule was changed");
     assertThat(saved()).isEqualTo(RULES);
   }
 

@@ -58,7 +58,7 @@ class RealServerSetupTest {
     machine.changes.clear();
     setup().remove(List.of(A));
     assertThat(machine.changes).isEmpty();
-    assertThat(said).endsWith("192.0.2.10/32 on lo: was not there");
+    assertThat(said).endsWith("192.0.2.10/32 on lo: already absent");
   }
 
   @Test

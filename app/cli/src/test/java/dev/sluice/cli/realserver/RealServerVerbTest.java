@@ -67,7 +67,7 @@ class RealServerVerbTest {
     Path ours = Files.createDirectories(folder.resolve("ours/systemd/system"));
     Files.createSymbolicLink(image.resolve("etc"), folder.resolve("ours"));
     CommandLine add = realserver(folder.resolve("run").toString(), image, "add");
-    assertThat(add.err()).contains("leads out of " + image);
+    assertThat(add.err()).contains("points outside " + image);
     assertThat(add.exitCode()).isEqualTo(1);
     assertThat(ours).isEmptyDirectory();
   }

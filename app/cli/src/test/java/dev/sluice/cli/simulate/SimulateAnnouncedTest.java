@@ -139,7 +139,7 @@ class SimulateAnnouncedTest {
   void randomFaultsLeaveNoAddressUncarried() {
     assertThat(played("--runs 100", ExitCode.OK))
         .containsPattern("\\b100 runs")
-        .contains("no client went unserved")
+        .contains("no outage lasted longer")
         .doesNotContain("in 0 the maglev");
   }
 
@@ -205,14 +205,14 @@ class SimulateAnnouncedTest {
   @Test
   void randomFaultsOfSitesLeaveNoAddressUncarried() throws IOException {
     twoSites();
-    assertThat(played("--runs 10", ExitCode.OK)).contains("no client went unserved");
+    assertThat(played("--runs 10", ExitCode.OK)).contains("no outage lasted longer");
   }
 
   @Test
   @Tag("rest")
   void randomFaultsOfSitesLeaveNoAddressUncarriedInTheOtherRounds() throws IOException {
     twoSites();
-    assertThat(played("--seed 11 --runs 90", ExitCode.OK)).contains("no client went unserved");
+    assertThat(played("--seed 11 --runs 90", ExitCode.OK)).contains("no outage lasted longer");
   }
 
   @Test
@@ -220,7 +220,7 @@ class SimulateAnnouncedTest {
     write("", "", "");
     String found = played("--runs 40", ExitCode.NO);
     assertThat(found).contains("which has no check");
-    List<String> example = found.substring(found.indexOf("as with\n")).lines().toList();
+    List<String> example = found.substring(found.indexOf("for example with\n")).lines().toList();
     assertThat(played(example.get(1).strip(), ExitCode.NO)).contains(example.get(2));
   }
 

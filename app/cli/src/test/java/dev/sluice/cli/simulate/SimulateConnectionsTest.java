@@ -121,7 +121,10 @@ class SimulateConnectionsTest {
   void aSearchSaysHowToPlayTheRunAgainThatBrokeMost() throws IOException {
     String file = ANNOUNCE + SERVICE.replaceAll("(?m)^.*small.*\n", "");
     List<String> lines =
-        simulate(file, "--runs 20").lines().dropWhile(l -> !l.startsWith("the most that")).toList();
+        simulate(file, "--runs 20")
+            .lines()
+            .dropWhile(l -> !l.startsWith("most connections broken"))
+            .toList();
     int broken = Integer.parseInt(lines.getFirst().replaceAll("\\D", ""));
     String json = simulate(file, lines.get(1).strip() + " --json");
     assertThat(

@@ -64,6 +64,6 @@ class SiteTextTest {
     assertThat(SiteText.status(Api.from(SiteReport.class, json)).lines())
         .containsExactly(
             "  north  DRAINED    until 'sluice undrain site north'",
-            "  south  UNKNOWN    10.2.0.11; an older sluice reports no more");
+            "  south  UNKNOWN    10.2.0.11; its older version of sluice reports no details");
   }
 }

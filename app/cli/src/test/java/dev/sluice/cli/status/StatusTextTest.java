@@ -255,7 +255,7 @@ public class StatusTextTest {
 
             Services
               192.0.2.10:443/tcp  wrr DR  DEGRADED 1/2  connections 82  persistent 300 s by /24
-                  sorry server 10.1.0.99:443 is on standby
+                  sorry server 10.1.0.99:443 is not in use
                   10.1.0.11:443  UP 4d     weight 3       active 82  HTTP_GET: 200 for /
                   10.1.0.13:443  DOWN 41s  weight 0 of 1  active 0   HTTP_GET: 503 for /, expected 200 (12.0 ms)
               [2001:db8::10]:53/udp  rr DR  UP 1/1  connections 0
@@ -475,7 +475,7 @@ public class StatusTextTest {
   void aDrainShowsItsOwnAgeAndEndsWithUndrain() {
     String ofServer = drained("\"real\":\"10.1.0.11:443\",\"weight\":5,");
     assertThat(ofServer)
-        .contains("DRAINING 38s", "DOWN 41s", "'reset' undoes the rest")
+        .contains("DRAINING 38s", "DOWN 41s", "'reset' also removes its other overrides")
         .contains("ends with: sluice undrain real 10.1.0.11:443 --service 192.0.2.10:443/tcp");
     assertThat(drained(""))
         .contains("DRAINING 38s", "ends with: sluice undrain service 192.0.2.10:443/tcp\n");

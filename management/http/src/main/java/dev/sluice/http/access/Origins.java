@@ -35,7 +35,7 @@ public final class Origins {
           MISDIRECTED,
           "this director is not known as '"
               + name(host)
-              + "': ask for "
+              + "': use the host "
               + Addresses.text(here)
               + ", or write 'name "
               + name(host)

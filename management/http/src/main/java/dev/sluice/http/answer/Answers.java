@@ -73,7 +73,8 @@ record Answers(DaemonApi daemon) {
 
   @Nullable Refusal await(ServerWait question, Reply reply) throws IOException {
     if (question.service() == null && question.real() == null && question.site() == null) {
-      return new Refusal(400, "which server? ?until=drained&real=192.0.2.21 waits for that one");
+      return new Refusal(
+          400, "'real', 'service' or 'site' is required, as in ?until=drained&real=192.0.2.21");
     }
     Answer answer = ask(new Request.Wait(question));
     if (!(answer.value() instanceof ServerWaitAnswer state)) {
@@ -233,7 +234,7 @@ record Answers(DaemonApi daemon) {
       question = new TraceQuestion(question.host(), question.port(), seen.last(), false);
       LockSupport.parkNanos(Math.min(left, TRACE_NANOS));
       if (Thread.currentThread().isInterrupted()) {
-        throw new IOException("the daemon closes this address");
+        throw new IOException("the daemon is closing this listener");
       }
     }
   }
@@ -317,7 +318,9 @@ record Answers(DaemonApi daemon) {
     }
     return new Refusal(
         UNAVAILABLE,
-        answer.value() instanceof Failure(String error) ? error : "the daemon has no answer",
+        answer.value() instanceof Failure(String error)
+            ? error
+            : "the daemon could not answer the request",
         Map.of("Retry-After", "1"));
   }
 }

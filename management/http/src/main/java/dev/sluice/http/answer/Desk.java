@@ -105,7 +105,8 @@ public final class Desk {
     long now = System.nanoTime();
     for (Reply reply : replies) {
       if (reply.pace().demand(now, patience)) {
-        LOG.log(System.Logger.Level.DEBUG, "a client read its answer too slowly: cut off");
+        LOG.log(
+            System.Logger.Level.DEBUG, "a client read its answer too slowly, and was disconnected");
       }
     }
   }
@@ -116,7 +117,8 @@ public final class Desk {
     InetAddress here = exchange.getLocalAddress().getAddress();
     if (at.listener().address() instanceof Inet4Address && !(here instanceof Inet4Address)) {
       // The JDK opens 0.0.0.0 for both.
-      return new Refusal(403, "this port is open for IPv4 only: 'listen [::]:PORT' is for both");
+      return new Refusal(
+          403, "this port is open for IPv4 only: use 'listen [::]:PORT' for IPv4 and IPv6");
     }
     Refusal stranger =
         Origins.refusal(
@@ -151,7 +153,7 @@ public final class Desk {
     if (!methods.contains(method)) {
       String allowed = String.join(", ", methods);
       return new Refusal(
-          405, method + " is not possible here, but " + allowed, Map.of("Allow", allowed));
+          405, method + " is not allowed for this path; use " + allowed, Map.of("Allow", allowed));
     }
     return resource == null
         ? post(exchange, at, url, reply)
@@ -263,7 +265,8 @@ public final class Desk {
     String method = exchange.getRequestMethod();
     return method.equals("GET") || method.equals("HEAD")
         ? PageFile.send(file, exchange.getRequestHeaders(), reply)
-        : new Refusal(405, method + " is not possible here, but GET", Map.of("Allow", "GET, HEAD"));
+        : new Refusal(
+            405, method + " is not allowed for this path; use GET", Map.of("Allow", "GET, HEAD"));
   }
 
   private @Nullable Refusal answered(Resource resource, Reply reply) throws IOException {
@@ -275,7 +278,7 @@ public final class Desk {
             Map.of("Retry-After", Long.toString(QUEUE_SECONDS)));
       }
     } catch (InterruptedException e) {
-      throw new IOException("the daemon closes this address", e);
+      throw new IOException("the daemon is closing this listener", e);
     }
     try {
       return resource.give(answers, reply);

@@ -111,7 +111,7 @@ final class Health {
       return null;
     }
     if (query.text("service") != null) {
-      throw new IllegalArgumentException("ask for 'address' or for 'service'");
+      throw new IllegalArgumentException("give either 'address' or 'service', not both");
     }
     try {
       return word.equals("this") ? here : InetAddress.ofLiteral(word);

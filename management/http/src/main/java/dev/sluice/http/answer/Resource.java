@@ -121,7 +121,8 @@ interface Resource {
         && (until == ServerWait.Until.UP
             || in.text("service") != null
             || in.text("real") != null)) {
-      throw new IllegalArgumentException("a 'site' is waited for alone, and until it is drained");
+      throw new IllegalArgumentException(
+          "'site' needs until=drained, and cannot be combined with 'service' or 'real'");
     }
     return new ServerWait(
         until,

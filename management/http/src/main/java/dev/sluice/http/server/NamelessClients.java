@@ -28,7 +28,7 @@ public final class NamelessClients extends InetAddressResolverProvider {
       @Override
       public String lookupByAddress(byte[] address) throws UnknownHostException {
         if (Thread.currentThread().getName().startsWith(THREADS)) {
-          throw new UnknownHostException("clients stay nameless");
+          throw new UnknownHostException("reverse DNS lookups of HTTP clients are disabled");
         }
         return standard.lookupByAddress(address);
       }

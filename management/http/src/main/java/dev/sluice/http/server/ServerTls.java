@@ -112,7 +112,7 @@ public final class ServerTls {
         shown = next;
         fault = "";
       } catch (IOException e) {
-        fault = e.getMessage() + "; the certificate from before stays in use";
+        fault = e.getMessage() + "; the previous certificate stays in use";
       }
     }
     seen = now;

@@ -166,7 +166,7 @@ class TlsTest {
       tls.refresh();
       tls.refresh();
       assertThat(tls.fault())
-          .isEqualTo("there is no certificate; the certificate from before stays in use");
+          .isEqualTo("there is no certificate; the previous certificate stays in use");
       assertThat(ask(at, first, "TLSv1.3")).startsWith("HTTP/1.1 401 ");
       files.now = Optional.of(second);
       tls.refresh();

@@ -99,7 +99,8 @@ class MotoTest {
                     "--runtime-dir",
                     lab.folder("run").toString())
                 .out())
-        .contains("held by %s; this director (%s) may take it".formatted(ours, theirs));
+        .contains(
+            "held by %s; this director (%s) has permission to move it".formatted(ours, theirs));
 
     Files.writeString(tenant.tokenFile, reader);
     assertThat(holder(here)).isEqualTo(ours);

@@ -56,11 +56,11 @@ class WayToTheApiTest {
     String trust = "SSL_CERT_FILE=" + folder.resolve("api.pem");
 
     assertThat(doctor("192.0.2.1 api.test\n2001:db8::fe api.test\n10.95.0.254 other.test\n", trust))
-        .containsPattern("203.0.113.10 .*may take it")
+        .containsPattern("203.0.113.10 .*has permission to move it")
         .containsPattern("2001:db8:1::5 .*matching other.test");
     assertThat(
             doctor("", trust, "https_proxy=http://me:pw@10.95.0.254:3128", "no_proxy=other.test"))
-        .containsPattern("203.0.113.10 .*may take it")
+        .containsPattern("203.0.113.10 .*has permission to move it")
         .contains("cannot resolve other.test");
     assertThat(
             doctor("10.95.0.254 api.test\n", "https_proxy=10.95.0.254:3128", "no_proxy=api.test"))
@@ -71,7 +71,7 @@ class WayToTheApiTest {
     Path login = Files.writeString(folder.resolve("login"), "me:pw\n");
     proxyLines = "\nproxy http://web_proxy:3128\nproxy_login_file " + login;
     assertThat(doctor("10.95.0.254 web_proxy\n", trust, "no_proxy=*"))
-        .containsPattern("203.0.113.10 .*may take it");
+        .containsPattern("203.0.113.10 .*has permission to move it");
   }
 
   private SSLContext certify() throws Exception {

@@ -76,15 +76,14 @@ final class FabricText {
     }
     text.append(connections(fabric, search, always));
     if (search.examples().isEmpty()) {
-      text.append(
-          "\nbeyond the times above, no client went unserved while a director could serve\n");
+      text.append("\nno outage lasted longer than the delays above while a director could serve\n");
     }
     for (RandomRuns.Example example : search.examples()) {
       text.append(
               example.uncarried()
-                  ? "\nin %d runs nobody carried an address".formatted(search.uncarried())
-                  : "\nin %d runs a part of the clients went unserved".formatted(search.partly()))
-          .append(" beyond the times above, as with\n  ")
+                  ? "\nin %d runs no director served an address".formatted(search.uncarried())
+                  : "\nin %d runs some clients were not served".formatted(search.partly()))
+          .append(" for longer than the delays above, for example with\n  ")
           .append(options(example, always))
           .append('\n')
           .append(indented(example.outcome().findings().stream().map(FabricText::words).toList()));
@@ -106,7 +105,7 @@ final class FabricText {
     RandomRuns.Example costliest = search.costliest();
     if (costliest != null) {
       text.append(
-          "the most that broke in one run: %d\n  %s\n"
+          "most connections broken in one run: %d\n  %s\n"
               .formatted(costliest.broken(), options(costliest, always)));
     }
     fabric.clients().omitted().forEach(sentence -> text.append(sentence).append('\n'));
@@ -181,7 +180,9 @@ final class FabricText {
             .row(seconds(Delays.SESSION), "until its BGP session is back")
             .row(seconds(longest(fabric, Delays::lease)), "until a dead daemon's leases end")
             .row(seconds(longest(fabric, Delays::checks)), "until checks detect a server's state")
-            .row(seconds(longest(fabric, Delays::announcing)), "from then to the announcement")
+            .row(
+                seconds(longest(fabric, Delays::announcing)),
+                "from the check's result to the announcement")
             .text();
   }
 
@@ -207,7 +208,9 @@ final class FabricText {
     List<String> remarks = new ArrayList<>();
     if (spread.nobody()) {
       remarks.add(
-          (first ? "" : "outage ") + millis + (spread.possible() ? "" : ", and none could"));
+          (first ? "" : "outage ")
+              + millis
+              + (spread.possible() ? "" : ", no director could serve"));
     } else if (spread.lost() > 0) {
       remarks.add(
           "%d%% of the clients go to %s and are not served for %s"

@@ -67,7 +67,8 @@ final class FaultPlan {
       if (f.until() > start.from()) {
         if (!machines.containsAll(f.sides().getFirst())) {
           throw start.bad(
-              "'%s %s' ends as a whole: start %s".formatted(f.kind().option(), f.who(), f.who()));
+              "'%s %s' cannot be ended for only some of its machines: start %s"
+                  .formatted(f.kind().option(), f.who(), f.who()));
         }
         faults.set(
             faults.indexOf(f),
