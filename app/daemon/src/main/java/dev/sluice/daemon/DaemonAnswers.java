@@ -286,7 +286,7 @@ final class DaemonAnswers implements DaemonApi {
         + CurrentNetns.name(here)
         + ", and this command runs in "
         + CurrentNetns.name(wanted)
-        + ". For a daemon of this namespace give both a directory of their own:"
+        + ". To use a separate daemon in this namespace, give that daemon and this command another directory:"
         + " --runtime-dir DIR. To change that daemon's table anyway: --runtime-dir "
         + runtimeDir.directory();
   }

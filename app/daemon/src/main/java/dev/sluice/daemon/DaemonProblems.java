@@ -48,7 +48,7 @@ record DaemonProblems(Subsystems parts, RuntimeDir runtime, EditedFiles edited) 
   private static Problem failing(String thread, long count) {
     return ProblemCode.THREAD_FAILING.of(
         Subject.of(Subject.Kind.THREAD, thread),
-        "the thread %s has failed %s, and its work is retried"
+        "the thread %s has failed %s, and its task is retried"
             .formatted(thread, count == 1 ? "once" : count + " times"));
   }
 

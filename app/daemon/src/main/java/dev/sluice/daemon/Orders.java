@@ -41,8 +41,7 @@ final class Orders implements BusService.Daemon, AutoCloseable {
     } else {
       LOG.log(
           System.Logger.Level.WARNING,
-          "this system keeps the daemon from its signals: SIGTERM stops it, the others may end it"
-              + " with its addresses left behind; use 'sluice reload' and 'sluice stop', and start"
+          "the daemon cannot handle signals here: SIGTERM stops it, but other signals may kill it and leave its addresses behind; use 'sluice reload' and 'sluice stop', and start"
               + " it with the launcher 'sluice'");
       Runtime.getRuntime().addShutdownHook(new Thread(this::lastWish, "sluice-shutdown"));
     }

@@ -188,7 +188,7 @@ public final class KeywordDocs {
         parser's tables. `sluice check --explain KEYWORD` prints the entry of one keyword.
 
         A keyword marked — is accepted and has no effect; `sluice check` names those of a file.
-        "Since sluice" means that keepalived does not know the keyword: in a file that both
+        "sluice only" means that keepalived does not know the keyword: in a file that both
         programs read, begin its line with `@sluice`.
 
         Values are parsed as keepalived parses them. Anything after a single address, such as the
@@ -249,7 +249,8 @@ public final class KeywordDocs {
       out.append(" Secret: ").append(entry.secrecy().part()).append('.');
     }
     if (!entry.since().isEmpty()) {
-      out.append(" Since ").append(entry.since()).append('.');
+      out.append(
+          entry.since().equals("sluice") ? " sluice only." : " Since " + entry.since() + ".");
     }
     if (!entry.deprecation().isEmpty()) {
       out.append(" Deprecated: ").append(cell(entry.deprecation())).append('.');

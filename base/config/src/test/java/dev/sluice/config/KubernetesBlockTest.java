@@ -67,7 +67,7 @@ class KubernetesBlockTest {
             WHOLE.replace("web", "wep"),
             "no vrrp_instance 'wep'",
             WHOLE.replace("web", "announce"),
-            "no block announce",
+            "no announce block",
             WHOLE + "method pods\n",
             "no pod_network")
         .forEach((lines, error) -> {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class TemporarySysctls {
   private static final System.Logger LOG = System.getLogger("dev.sluice.linux");
   private static final String BOOT = "kernel.random.boot_id";
-  private static final String LOSS = "sysctls that a killed daemon changed stay so";
+  private static final String LOSS = "sysctls that a killed daemon changed cannot be restored";
   private static final String TITLE = "sluice sysctls 1 ";
   private static final String SEPARATOR = "\t";
 
@@ -225,7 +225,7 @@ public final class TemporarySysctls {
       if (!behind) {
         LOG.log(
             System.Logger.Level.WARNING,
-            "after a kill, changed sysctls would stay so: cannot write {0}: {1}; it is"
+            "if the daemon is killed, the sysctls that it changed will not be restored: cannot write {0}: {1}; it is"
                 + " retried every second",
             to,
             FileError.reason(e));

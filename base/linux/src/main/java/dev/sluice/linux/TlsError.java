@@ -26,7 +26,9 @@ public final class TlsError {
     String said = all.toString();
     Matcher alert = ALERT.matcher(said);
     if (alert.find()) {
-      return "it refuses with '" + alert.group(1).toLowerCase(Locale.ROOT).replace('_', ' ') + "'";
+      return "it sent the TLS alert '"
+          + alert.group(1).toLowerCase(Locale.ROOT).replace('_', ' ')
+          + "'";
     }
     if (said.contains("unrecognized SSL message") || said.contains("not an SSL")) {
       return "it does not speak TLS on this port";
@@ -42,12 +44,12 @@ public final class TlsError {
       return "its certificate is not valid yet; do both clocks agree?";
     }
     if (said.contains("PKIX") || said.contains("trustAnchors")) {
-      return "its certificate is signed by nobody whom this machine trusts";
+      return "its certificate is not signed by a CA that this machine trusts";
     }
     if (said.contains("terminated the handshake")) {
       return "it closed the connection";
     }
     String message = fault.getMessage();
-    return message == null ? "it broke the rules of TLS" : NOISE.matcher(message).replaceAll("");
+    return message == null ? "it violated the TLS protocol" : NOISE.matcher(message).replaceAll("");
   }
 }

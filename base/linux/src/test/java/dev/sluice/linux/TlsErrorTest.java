@@ -17,10 +17,10 @@ class TlsErrorTest {
                     "(certificate_unknown) PKIX path building failed:"
                         + " sun.security.provider.certpath.SunCertPathBuilderException: unable to"
                         + " find valid certification path to requested target")))
-        .isEqualTo("its certificate is signed by nobody whom this machine trusts");
+        .isEqualTo("its certificate is not signed by a CA that this machine trusts");
     assertThat(
             TlsError.reason(new SSLHandshakeException("Received fatal alert: handshake_failure")))
-        .isEqualTo("it refuses with 'handshake failure'");
+        .isEqualTo("it sent the TLS alert 'handshake failure'");
     assertThat(TlsError.reason(new SSLException("Unsupported or unrecognized SSL message")))
         .isEqualTo("it does not speak TLS on this port");
     assertThat(

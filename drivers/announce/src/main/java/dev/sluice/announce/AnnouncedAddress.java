@@ -64,7 +64,7 @@ public final class AnnouncedAddress {
         : new Condition(
             "hold_up",
             Effect.HOLDS,
-            standing.soundAt() == null ? "begins when the conditions above hold" : text);
+            standing.soundAt() == null ? "starts when the conditions above are met" : text);
   }
 
   private static String seconds(long nanos) {

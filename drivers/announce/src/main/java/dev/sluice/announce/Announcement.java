@@ -44,7 +44,7 @@ public record Announcement(
     }
     return Diagnosis.of(
         announced == RouteClass.BACKUP
-            ? "all conditions hold, and the configuration makes this director a backup"
-            : "all conditions hold");
+            ? "all conditions are met, and the configuration makes this director a backup"
+            : "all conditions are met");
   }
 }

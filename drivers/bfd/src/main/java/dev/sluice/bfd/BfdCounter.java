@@ -4,8 +4,8 @@ package dev.sluice.bfd;
  * Everything a session counts; those up to {@link #AUTH_SEQUENCE} are packets that were dropped.
  */
 public enum BfdCounter {
-  VERSION("another BFD version than 1"),
-  LENGTH("the length field is below that of a control packet"),
+  VERSION("BFD version is not 1"),
+  LENGTH("the length field is too small for a control packet"),
   TRUNCATED("the datagram is shorter than the length field says"),
   ZERO_MULTIPLIER("detection multiplier 0"),
   MULTIPOINT("multipoint bit set"),
@@ -14,12 +14,12 @@ public enum BfdCounter {
   MISSING_DISCRIMINATOR("Init or Up without our discriminator"),
   UNKNOWN_PEER("no session with the sender"),
   TTL("TTL or hop limit too low: the packet crossed too many routers"),
-  INTERFACE("by another interface than the one that leads to the neighbour"),
-  TOO_MANY_CALLERS("all places for peers that are not configured are taken"),
-  STRANGER("a caller that is in no subnet of the interface it came in by"),
+  INTERFACE("received on an interface that does not lead to the neighbour"),
+  TOO_MANY_CALLERS("the limit of sessions with unconfigured peers is reached"),
+  STRANGER("the sender is in no subnet of the receiving interface"),
   AUTH_UNEXPECTED("authenticated, but none is configured here"),
   AUTH_MISSING("not authenticated, though it is configured here"),
-  AUTH_TYPE("another authentication type than ours"),
+  AUTH_TYPE("the authentication type differs from ours"),
   AUTH_KEY("a key ID that is not configured here"),
   AUTH_LENGTH("the authentication section has a wrong length"),
   AUTH_FAILED("the password or the digest does not match"),
@@ -32,8 +32,9 @@ public enum BfdCounter {
   LEFT_UP("times the session left Up, for whatever reason"),
   TIMED_OUT("times the session left Up because the peer was silent"),
   TAKEN_DOWN("times an administrator took it down while it was Up: no failure"),
-  HELD_UP("times we stood still so long that it was not counted as the peer's silence"),
-  PACKETS_LOST("times our receive buffer overflowed during a silence, so that we waited on");
+  HELD_UP("times this daemon stalled, and the delay was not counted against the peer"),
+  PACKETS_LOST(
+      "times our receive buffer overflowed while the peer seemed silent, so that the timeout was extended");
 
   private final String meaning;
 

@@ -519,7 +519,8 @@ public final class CheckCycle {
         }
       } catch (RuntimeException | Error e) {
         // The other readers still get the result, and the next check may pass the gate.
-        LOG.log(System.Logger.Level.ERROR, "the result of " + reader + " was not taken in", e);
+        LOG.log(
+            System.Logger.Level.ERROR, "the result of " + reader + " could not be processed", e);
       }
     }
   }

@@ -278,7 +278,9 @@ final class ConnectionAttempt extends LoopAttempt {
       received += n;
       // A body in tiny portions has more around it than in it.
       if (received - 2 * talk.pageBytes() > MOST_BESIDE && talk.verdict() == null) {
-        end(false, "the " + talk.awaited() + " has no end after " + MOST_BESIDE + " bytes");
+        end(
+            false,
+            "the " + talk.awaited() + " is still incomplete after " + MOST_BESIDE + " bytes");
         return false;
       }
       if (firstByteNanos < 0 && talk.answering()) {

@@ -41,7 +41,7 @@ public final class Doubts {
       try {
         done.run();
       } catch (RuntimeException e) {
-        LOG.log(System.Logger.Level.ERROR, "the end of a recheck was not handled", e);
+        LOG.log(System.Logger.Level.ERROR, "the completion of a recheck could not be processed", e);
       }
     }
   }

@@ -64,7 +64,10 @@ final class FileAttempt extends LoopAttempt {
     String evidence =
         passed
             ? number.evidence() + ": weight " + (weight < 0 ? "" : "+") + weight
-            : number.evidence() + ": " + difference + " is less than any weight, so it is down";
+            : number.evidence()
+                + ": "
+                + difference
+                + " is below the lowest possible weight, so the server is down";
     return new CheckOutcome(passed, passed ? weight : null, evidence, -1, -1, totalNanos);
   }
 

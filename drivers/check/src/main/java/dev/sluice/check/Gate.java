@@ -222,7 +222,7 @@ final class Gate {
       warned = true;
       LOG.log(
           System.Logger.Level.WARNING,
-          "checks waited for each other: {0}; raise the limit of open files (LimitNOFILE= of the"
+          "checks were delayed for lack of resources: {0}; raise the limit of open files (LimitNOFILE= of the"
               + " unit)",
           want);
     }

@@ -126,7 +126,7 @@ final class ListenerAttempt extends LoopAttempt {
         && findings.inContainer()
         && outcome.evidence().startsWith(CheckOutcome.CONNECT_TIMEOUT)
         && isOwn(check.connection().address())) {
-      finish(true, outcome.evidence() + "; it may be full, so it counts as up");
+      finish(true, outcome.evidence() + "; the program may only be overloaded, so it counts as up");
     } else {
       history.passedInContainer = false;
       finish(end);

@@ -29,7 +29,7 @@ final class SilenceFilter {
         ? new CheckOutcome(
             true,
             null,
-            "connected; silence is ignored until it has answered",
+            "connected; the missing answer is ignored until the program has answered twice in a row",
             outcome.connectNanos(),
             -1,
             outcome.totalNanos())

@@ -77,7 +77,7 @@ final class WatchedFiles implements AutoCloseable {
   private static void complain(Path file, SyscallException e) {
     LOG.log(
         System.Logger.Level.WARNING,
-        "changes of {0} are seen every delay_loop only: {1}; see the sysctls fs.inotify.*",
+        "changes of {0} are only noticed once per delay_loop: {1}; see the sysctls fs.inotify.*",
         file,
         e.getMessage());
   }

@@ -93,7 +93,8 @@ final class WebAttempt extends LoopAttempt {
         finish(
             failed(
                 outcome,
-                "more than %d redirects, at last to %s".formatted(first.ask().redirects(), where)));
+                "more than %d redirects, the last one to %s"
+                    .formatted(first.ask().redirects(), where)));
         return;
       }
       Checker.Url next = follow(url, response.location());

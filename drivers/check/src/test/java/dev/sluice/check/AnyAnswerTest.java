@@ -59,7 +59,7 @@ class AnyAnswerTest {
   void aServerThatNeverAnswersPassesButAProgramHasToAccept() throws IOException {
     try (var server = new ServerSocket(0, 50, VIP)) {
       try (var _ = start(check("127.0.0.1", server.getLocalPort(), SHORT))) {
-        assertThat(recorder.first().evidence()).contains("silence is ignored");
+        assertThat(recorder.first().evidence()).contains("the missing answer is ignored");
         assertThat(recorder.first().up()).isTrue();
       }
       var local = new AnyAnswerTest();

@@ -207,7 +207,7 @@ class CheckEngineTest {
           false | HTTP/1.1 200 OK~Transfer-Encoding: chunked~~9~hell | HTTP 200, the answer ended inside a chunked body
           true  | HTTP/1.1 200 OK~Content-Length: 9~~hello  | HTTP 200, body ended after 5 of 9 bytes
           false | SSH-2.0-OpenSSH_9.2p1~                    | not an HTTP answer
-          false | HTTP/1.0 200 OK~Serv                      | the answer ended in its head
+          false | HTTP/1.0 200 OK~Serv                      | the answer ended inside its headers
           false | ''                                        | closed without an answer
           """)
   void httpAnswers(boolean up, String answer, String evidence) {

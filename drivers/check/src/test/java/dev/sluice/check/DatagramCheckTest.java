@@ -121,7 +121,7 @@ class DatagramCheckTest {
   void aReplyMustFit() throws IOException {
     try (var echo = new Responder(q -> q)) {
       assertThat(result(udp(echo.port(), LONG, "0aff", true, "0XfF", 0, 255)).evidence())
-          .isEqualTo("reply of 2 bytes fits");
+          .isEqualTo("reply of 2 bytes matches");
       assertThat(result(udp(echo.port(), LONG, "0aff", true, "1XFF", 0, 255)).evidence())
           .isEqualTo("reply 0aff, expected 1XFF");
       assertThat(result(udp(echo.port(), LONG, "0aff", true, "0a", 3, 255)).evidence())
@@ -130,7 +130,7 @@ class DatagramCheckTest {
       assertThat(result(udp(echo.port(), LONG, "0aff", true, null, 3, 255)).evidence())
           .isEqualTo("reply of 2 bytes");
       assertThat(result(udp(echo.port(), LONG, "0aff", true, "0aff11", 0, 255)).evidence())
-          .isEqualTo("reply of 2 bytes fits");
+          .isEqualTo("reply of 2 bytes matches");
       assertThat(result(udp(echo.port(), LONG, "0aff", false, null, 0, 255)).evidence())
           .isEqualTo("replied with 2 bytes");
     }
@@ -158,7 +158,7 @@ class DatagramCheckTest {
       assertThat(result(dns(refusing.port(), LONG)).evidence())
           .isEqualTo("REFUSED, expected NOERROR");
       assertThat(result(dns(echoing.port(), LONG)).evidence())
-          .isEqualTo("the answer is a question");
+          .isEqualTo("the server sent a query instead of a response");
       assertThat(result(dns(lying.port(), LONG)).evidence()).startsWith("not a DNS message");
     }
   }

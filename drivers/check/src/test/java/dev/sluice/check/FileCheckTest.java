@@ -39,7 +39,8 @@ class FileCheckTest {
       // The next round is an hour away: only inotify can tell.
       Files.writeString(file, "-300000000\n");
       CheckResult down = recorder.await(r -> r.outcome() != null && !r.up());
-      assertThat(down.evidence()).contains("holds -300000000: -3000000000 is less than any weight");
+      assertThat(down.evidence())
+          .contains("holds -300000000: -3000000000 is below the lowest possible weight");
       Files.writeString(file, "-254\n");
       CheckResult up = recorder.await(r -> r.up() && r.evidence().contains("-254"));
       assertThat(up.dynamicWeight()).isEqualTo(-2540);

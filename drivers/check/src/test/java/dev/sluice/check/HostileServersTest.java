@@ -152,7 +152,7 @@ class HostileServersTest {
   }
 
   private static String endless(String what) {
-    return "the " + what + " has no end after .* bytes";
+    return "the " + what + " is still incomplete after .* bytes";
   }
 
   static Stream<Arguments> plays() {
@@ -160,13 +160,13 @@ class HostileServersTest {
     String slow = "the answer (was not complete within 0.8 s|stopped for 0.2 s)";
     String gone = ".*(connection reset by peer|broken pipe|closed without an answer).*";
     return Stream.of(
-        play("endless headers", Kind.HTTP, "the head is longer than .*", endless(ok, "A: b~")),
+        play("endless headers", Kind.HTTP, "the headers are longer than .*", endless(ok, "A: b~")),
         play("an endless line", Kind.HTTP, "a line is longer than .*", endless(ok + "A: ", "aaaa")),
         play("an endless status", Kind.HTTP, "a line is longer than .*", endless("HTTP/1.1 ", " ")),
         play(
             "continue for ever",
             Kind.HTTP,
-            "the head is longer than .*",
+            "the headers are longer than .*",
             endless("", "HTTP/1.1 100 Continue~~")),
         play("a head in drips", Kind.HTTP, slow, drip(ok, "A: b\r\n")),
         play("a body in drips", Kind.HTTP_DIGEST, slow, drip(ok + "~", "x")),
@@ -225,7 +225,11 @@ class HostileServersTest {
         play("garbage", Kind.HTTP, "not an HTTP answer", garbage(1)),
         play("a reset at once", Kind.HTTP, gone, reset("at once")),
         play("a reset instead of an answer", Kind.HTTP, gone, reset("")),
-        play("a reset in the head", Kind.HTTP, gone + "|.*ended in its head", reset(ok + "A: ")),
+        play(
+            "a reset in the head",
+            Kind.HTTP,
+            gone + "|.*ended inside its headers",
+            reset(ok + "A: ")),
         play(
             "a reset in the body",
             Kind.HTTP,

@@ -122,7 +122,7 @@ class MariadbGuestTest {
     try (CheckEngine engine = TestNet.in(host, () -> CheckEngine.start(recorder))) {
       engine.apply(List.of(target(1, null)));
       CheckResult up = recorder.await(r -> r.outcome() != null && r.outcome().passed());
-      assertThat(up.evidence()).contains("serves; refuses the user sluice: 1045");
+      assertThat(up.evidence()).contains("is up, but refuses the user sluice: 1045");
       long runs = engine.snapshot().getFirst().runs();
       recorder.await(_ -> engine.snapshot().getFirst().runs() > runs + 10);
       assertThat(engine.snapshot().getFirst().last().evidence()).contains("1045");

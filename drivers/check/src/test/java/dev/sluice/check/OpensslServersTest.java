@@ -51,7 +51,8 @@ class OpensslServersTest {
   /** With TLS 1.3 a server may hand out tickets as often as it likes, and Java keeps them. */
   @Test
   void ticketsWithoutEndAreNoAnswer() throws Exception {
-    CheckResult result = asked("-tls1_3 -num_tickets 100000", false, null, "has no end after");
+    CheckResult result =
+        asked("-tls1_3 -num_tickets 100000", false, null, "is still incomplete after");
     assertThat(result.outcome()).extracting(CheckOutcome::passed).isEqualTo(false);
   }
 

@@ -218,7 +218,7 @@ class RealServersTest {
               "-k",
               data.toString());
       assertThat(up(greeting(Checker.Application.POSTGRESQL, port, null, null)))
-          .startsWith("serves; refuses the user sluice: 28000");
+          .startsWith("is up, but refuses the user sluice: 28000");
       assertThat(up(greeting(Checker.Application.POSTGRESQL, port, "postgres", null)))
           .isEqualTo("lets postgres in");
       downAfter(p);

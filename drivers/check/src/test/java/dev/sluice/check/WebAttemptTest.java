@@ -93,7 +93,7 @@ class WebAttemptTest {
   void redirectsEnd() {
     try (var server = noting("HTTP/1.1 302 Found~Location: /again~~")) {
       assertThat(first(server.port(), "/", ask("GET", List.of(), null, 3)).evidence())
-          .isEqualTo("more than 3 redirects, at last to /again");
+          .isEqualTo("more than 3 redirects, the last one to /again");
     }
     try (var server = noting("HTTP/1.1 302 Found~Location: https://a.test/~~")) {
       assertThat(first(server.port(), "/", ask("GET", List.of(), null, 1)).evidence())

@@ -41,7 +41,7 @@ final class DnsLookup {
   private static final int MOST_SKIPPED_TARGETS = 3;
 
   private static final String USE_A_FILE =
-      "let a template tool write the servers to a file, and name that by 'real_server file'";
+      "let a template tool write the servers to a file, and use it with 'real_server file'";
 
   private final Origin origin;
   private final List<InetSocketAddress> nameservers;
@@ -226,7 +226,7 @@ final class DnsLookup {
     if (declined) {
       throw new SourceException(
           "no name server resolves it (" + String.join("; ", failures) + ")",
-          "see why in the name server's log, or ask one that has the zone by 'nameserver ADDRESS'");
+          "see why in the name server's log, or choose a name server that has the zone with 'nameserver ADDRESS'");
     }
     throw new SourceException(
         "no name server answers (" + String.join("; ", failures) + ")",

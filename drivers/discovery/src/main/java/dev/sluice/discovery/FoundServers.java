@@ -121,7 +121,7 @@ public record FoundServers(
                         written.key(),
                         total,
                         room,
-                        used.isEmpty() ? "none of them is used" : "its last list stays"),
+                        used.isEmpty() ? "none of them is used" : "its previous list stays in use"),
                 "shorten the lists, or split the service"));
       }
     });
@@ -186,7 +186,7 @@ public record FoundServers(
       if (first != null
           && first.priority() == server.priority()
           && weight(source, first) != weight(source, server)) {
-        return "%s is listed twice, with weight %d and weight %d; the former applies"
+        return "%s is listed twice, with weight %d and weight %d; the first weight applies"
             .formatted(
                 Addresses.endpoint(at.getAddress(), at.getPort()),
                 weight(source, first),

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param doubt why it may be only a part of the list; null: it is whole
  */
 record Listing(List<FoundServer> servers, @Nullable Doubt doubt) {
-  static final String NAME_SERVERS = "let it name the addresses of the servers themselves";
+  static final String NAME_SERVERS = "make the source list the servers' own addresses";
 
   /** A sign that an answer is cut off, and what to do about it. */
   record Doubt(String fact, String remedy) {}
@@ -61,7 +61,7 @@ record Listing(List<FoundServer> servers, @Nullable Doubt doubt) {
       throw new SourceException(
           "it lists %d servers, but a service can have only %d"
               .formatted(usable.size(), FoundServers.MOST_SERVERS),
-          "let it name those of this service only");
+          "make the source list only the servers of this service");
     }
     if (doubt != null && !endpoints(servers).containsAll(endpoints(last))) {
       throw new SourceException(doubt.fact + ", and it would remove servers", doubt.remedy);

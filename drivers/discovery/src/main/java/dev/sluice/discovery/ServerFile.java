@@ -30,7 +30,8 @@ final class ServerFile {
       try (var in = Files.newInputStream(file)) {
         byte[] bytes = in.readNBytes(MOST_BYTES + 1);
         if (bytes.length > MOST_BYTES) {
-          throw new SourceException("it is larger than 1 MB", "name the file with the servers");
+          throw new SourceException(
+              "it is larger than 1 MB", "give the path of the file that lists the servers");
         }
         return parse(
             decode(bytes), attributes.permissions().contains(PosixFilePermission.OTHERS_READ));
@@ -78,9 +79,9 @@ final class ServerFile {
       } catch (ParseException e) {
         throw new SourceException(
             mayQuote(lines, worldReadable)
-                ? "line %d, %s, is no server: %s"
+                ? "line %d, %s, is not a valid server: %s"
                     .formatted(i + 1, ServerLine.quote(lines.get(i)), e.getMessage())
-                : "line " + (i + 1) + " is no server (not quoted, as the file is private)",
+                : "line " + (i + 1) + " is not a valid server (not quoted, as the file is private)",
             FORM);
       }
     }

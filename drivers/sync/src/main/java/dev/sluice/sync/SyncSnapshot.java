@@ -105,7 +105,7 @@ public record SyncSnapshot(
             case SERVERS -> "lacks the service or server of some connections";
             case PORTS -> "has lost connections to port clashes";
             case EVICTED -> "has evicted connections from its full table";
-            case OTHER -> "cannot continue some connections";
+            case OTHER -> "cannot take over some connections";
           };
     }
 

@@ -29,7 +29,7 @@ public enum VrrpCounter {
       "Authentication Errors", "Type Mismatch", "authtype_mismatch", "another authentication type"),
   AUTH_FAILURE("Authentication Errors", "Failure", "auth_failure", "password does not match"),
 
-  HMAC_MISSING("HMAC missing", "no auth_hmac trailer although the mode demands one"),
+  HMAC_MISSING("HMAC missing", "no auth_hmac trailer although the mode requires one"),
   HMAC_MALFORMED("HMAC malformed", "auth_hmac trailer of an unknown scheme"),
   HMAC_UNKNOWN_KEY("HMAC unknown key", "auth_hmac key id that is not configured"),
   HMAC_BAD("HMAC bad", "auth_hmac signature does not verify"),
@@ -37,19 +37,24 @@ public enum VrrpCounter {
   HMAC_REPLAY("HMAC replay", "auth_hmac number not greater than the last of its sender"),
 
   PRIORITY_ZERO_RECEIVED(
-      "Priority Zero", "Received", "pri_zero_rcvd", "adverts of a master that leaves"),
-  PRIORITY_ZERO_SENT("Priority Zero", "Sent", "pri_zero_sent", "times we said that we leave"),
+      "Priority Zero",
+      "Received",
+      "pri_zero_rcvd",
+      "priority 0 adverts received from a master that resigns"),
+  PRIORITY_ZERO_SENT(
+      "Priority Zero", "Sent", "pri_zero_sent", "priority 0 adverts sent to resign as master"),
 
   VERSION("version", "another VRRP version"),
-  CHECKSUM("checksum", "checksum verifies in no known style"),
-  CHECKSUM_STYLE("checksum style", "checksum verifies only in the style we do not use"),
+  CHECKSUM("checksum", "checksum is wrong with every known method"),
+  CHECKSUM_STYLE(
+      "checksum style", "checksum is only valid with a method that this instance does not use"),
   TRUNCATED("truncated", "shorter than an IPv4 header and eight bytes"),
   UNKNOWN_VRID("unknown VRID", "no instance of this virtual router id on the interface"),
   NOT_LISTENING("not listening", "arrived in INIT, FAULT or the start-up delay"),
   DESTINATION_KIND("destination", "multicast for a unicast instance, or the reverse"),
   UNICAST_SOURCE("unicast source", "sender is not a unicast_peer, or its TTL is out of range"),
   OWN_SOURCE("own source", "carries our own address: looped or forged"),
-  OWNER_IGNORED("owner ignores", "we own the addresses (priority 255) and listen to nobody"),
+  OWNER_IGNORED("owner ignores", "we own the addresses (priority 255) and ignore all adverts"),
   NO_ADDRESS("no address", "version 3 advert without an address (RFC 9568 erratum 8299)"),
   ZERO_INTERVAL("zero interval", "version 3 advert with interval 0 (RFC 9568 erratum 8301)"),
   OTHER_GROUP(
@@ -59,9 +64,13 @@ public enum VrrpCounter {
       "not link-local", "first IPv6 address is not link-local (RFC 9568 erratum 8300); accepted"),
   PRIORITY_ZERO_IGNORED(
       "priority zero ignored", "priority 0 from a router that is not the master we follow"),
-  CONFLICT_WON("conflicts won", "times another master was heard that loses against us"),
-  DUAL_MASTER_MILLIS("dual master ms", "milliseconds in which another master was heard beside us"),
-  OVERSLEPT("overslept", "times we were held up so long that we listened before we spoke"),
+  CONFLICT_WON(
+      "conflicts won", "times an advert arrived from another master that loses the election"),
+  DUAL_MASTER_MILLIS(
+      "dual master ms", "milliseconds in which another router was master at the same time"),
+  OVERSLEPT(
+      "overslept",
+      "times this daemon stalled so long that it listened for another master before sending adverts"),
   ADVERTS_LOST(
       "adverts lost",
       "times we listened again before we took over, because our receive buffer had overflowed or"
@@ -72,7 +81,8 @@ public enum VrrpCounter {
   SEND_FAILED("send failed", "adverts that the kernel refused to send"),
   ARP_SENT("gratuitous ARP", "gratuitous ARP packets sent"),
   NA_SENT("neighbour advertisement", "unsolicited neighbour advertisements sent"),
-  RESTORED("restored", "addresses, routes and rules that others removed and we put back");
+  RESTORED(
+      "restored", "addresses, routes and rules that another program removed and sluice restored");
 
   private final @Nullable String section;
   private final String label;

@@ -123,7 +123,7 @@ final class BusLink {
             .orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS)
             .whenComplete((_, late) -> {
               if (late != null) {
-                problem("the bus at " + address + " does not answer; it is waited for");
+                problem("the bus at " + address + " does not answer; sluice keeps waiting");
               }
             });
     try (var connection = new Connection(address)) {
@@ -132,8 +132,7 @@ final class BusLink {
       if (!ours) {
         problem(
             name
-                + " belongs to another program, perhaps a keepalived that runs; it is ours as soon"
-                + " as that ends");
+                + " belongs to another program, perhaps a running keepalived; sluice takes the name as soon as that program exits");
         connection.awaitName();
       }
       talk(connection);

@@ -80,8 +80,9 @@ class DevicesTest {
     // Behind it there is room, and it is said that the other one comes first.
     LabProcess auto = run(host, runtime, "auto");
     auto.awaitLog("forwarding on eth0 by tcx", Lab.PATIENCE);
-    auto.awaitLog("has its packets first", Lab.PATIENCE);
-    assertThat(auto.log()).containsPattern("XDP program [0-9]+ 'stranger' has its packets first");
+    auto.awaitLog("receives the packets before sluice", Lab.PATIENCE);
+    assertThat(auto.log())
+        .containsPattern("XDP program [0-9]+ 'stranger' receives the packets before sluice");
     auto.terminate(Lab.PATIENCE);
 
     LabProcess waiting = run(host, runtime, "native");

@@ -44,7 +44,7 @@ class HiddenBpffsTest {
     director.reload();
     director
         .process()
-        .awaitLog("grow, but could not: its files in /sys/fs/bpf cannot be found", Lab.PATIENCE);
+        .awaitLog("could not be enlarged: its files in /sys/fs/bpf cannot be found", Lab.PATIENCE);
 
     director.configure(configuration(131_072, SECOND));
     director.reload();

@@ -73,7 +73,7 @@ class LostNotificationsTest {
       await(director, "MASTER");
       lab.await("the address", () -> host.holds(VIP));
     }
-    Pattern lost = Pattern.compile("eth0 is up.* news w.* lost");
+    Pattern lost = Pattern.compile("eth0 is up.* notifications? w.* lost");
     lab.await("the loss in the log", () -> lost.matcher(director.process().log()).find());
   }
 

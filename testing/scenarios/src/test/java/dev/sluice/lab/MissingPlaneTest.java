@@ -25,9 +25,10 @@ class MissingPlaneTest {
     net.director.start();
 
     lab.await("the instance to be in FAULT", () -> net.director.vrrpState("web").equals("FAULT"));
-    net.director.awaitOutput("status", "others could exchange what is pinned there; remove it");
+    net.director.awaitOutput(
+        "status", "other users could replace the objects that are pinned there; remove it");
     assertThat(net.director.verb("why", "vip", DirectRouting.VIP).out())
-        .contains("no plane forwards for its addresses", "remove it");
+        .contains("the forwarding plane does not serve its addresses", "remove it");
     // A reload tries again, and fails again: the instance does not go up and down meanwhile.
     net.director.reload();
     lab.await("the reload", () -> net.director.ask("status").get("generation").text().equals("2"));
@@ -57,7 +58,8 @@ class MissingPlaneTest {
     probe.awaitAnswers(100, Lab.PATIENCE);
 
     String[] add = {"ipvsadm", "-A", "-t", DirectRouting.VIP + ":81"};
-    assertThat(net.director.verb(add).err()).contains("others could exchange what is pinned");
+    assertThat(net.director.verb(add).err())
+        .contains("other users could replace the objects that are pinned");
     PinnedPlanes.usable(planes, true);
     net.director.verb(add).orThrow();
     lab.await("it to have its plane back", () -> priority(net) == 150);

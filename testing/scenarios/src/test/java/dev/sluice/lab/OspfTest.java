@@ -138,6 +138,6 @@ class OspfTest {
             + "protocol static { ipv4; route 198.51.100.0/24 blackhole; }\n"
             + "protocol static { ipv6; route 2001:db8:100::/48 blackhole; }\n");
     awaitStatus(a, "to ospf[46] in (198.51.100.0/24|2001:db8:100::/48)", 2);
-    assertThat(a.verb("drain", "director").out()).contains("which has no class");
+    assertThat(a.verb("drain", "director").out()).contains("an aggregate without a route class");
   }
 }

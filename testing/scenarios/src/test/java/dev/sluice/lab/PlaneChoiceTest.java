@@ -91,7 +91,9 @@ class PlaneChoiceTest {
     director.configure(file);
     director.reload();
     director.awaitMaster("web", VIP);
-    var _ = problems.awaitRaised(ProblemCode.PLANE_FALLBACK, "IPVS forwards, as " + REFUSED);
+    var _ =
+        problems.awaitRaised(
+            ProblemCode.PLANE_FALLBACK, "forwarding with IPVS, because " + REFUSED);
     var _ = problems.awaitRaised(ProblemCode.CONFIG_IGNORED, "has max_new_connections");
     awaitRole(lab, director, "master");
     assertThat(NamedServer.answers(client, VIP, 2)).isEqualTo(Map.of("web", 2));

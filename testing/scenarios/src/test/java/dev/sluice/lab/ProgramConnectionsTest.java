@@ -49,7 +49,7 @@ class ProgramConnectionsTest {
     List<LastingConnection> clients = downloads(VIP, 4);
     lab.await("a download of five seconds", () -> hasLasted(clients) && hasLasted(atContainer));
     assertThat(lb1.holds(VIP)).as("the full proxy has its VIP").isTrue();
-    lb1.awaitOutput("status", "clients are waiting", "it may be full");
+    lb1.awaitOutput("status", "clients are waiting", "may only be overloaded");
     assertThat(lb1.process().log()).doesNotContain("is down");
     assertThat(proxy2.log()).as("the connections of the backup's proxy").doesNotContain("web/");
     atContainer.forEach(LastingConnection::close);

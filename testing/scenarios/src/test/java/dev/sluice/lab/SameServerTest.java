@@ -49,7 +49,7 @@ class SameServerTest {
     lab.await("the warning to end", () -> !a.verb("status").orThrow().contains("another server"));
 
     assertThat(b.verb("drain", "real", "10.98.0.11").status()).isZero();
-    awaitTrouble(lab, a, "10.98.0.11:80 takes clients here and not there");
-    awaitTrouble(lab, b, "10.98.0.11:80 takes clients there and not here");
+    awaitTrouble(lab, a, "10.98.0.11:80 gets clients here and not there");
+    awaitTrouble(lab, b, "10.98.0.11:80 gets clients there and not here");
   }
 }

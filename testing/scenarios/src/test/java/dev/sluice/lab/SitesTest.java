@@ -308,7 +308,7 @@ class SitesTest {
     assertThat(typo.verb("drain", "director", "--force").err())
         .contains("lost with the next start");
     assertThat(typo.verb("status").out())
-        .contains("orders to drain sites would not survive", "orders to drain would not survive");
+        .contains("drain commands for sites would not survive", "drain commands would not survive");
 
     // Nothing listens at this port, and the first check may be a minute away.
     near.configure(

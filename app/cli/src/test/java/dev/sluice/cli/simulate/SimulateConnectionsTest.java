@@ -66,7 +66,7 @@ class SimulateConnectionsTest {
   @Test
   void aFailoverResetsConnectionsWithoutSyncAndKeepsThemWithIt() throws IOException {
     assertThat(simulate(VRRP + SERVICE, "--kill a@20.5s"))
-        .contains(" 10 reset b does not know them: it has no connection_sync", "no warnings");
+        .contains(" 10 reset b does not have them: it has no connection_sync", "no warnings");
     assertThat(simulate(VRRP + SYNC + SERVICE, "--kill a@20.5s"))
         .contains("kept (10 through a change of director), 0 reset, 0 lost");
   }
@@ -112,7 +112,7 @@ class SimulateConnectionsTest {
   @Test
   void aDrainOfAnAnnouncingDirectorKeepsConnectionsOnlyIfTheyAreShared() throws IOException {
     assertThat(simulate(ANNOUNCE + SERVICE, "--drain a@30s"))
-        .contains(" 5 reset b does not know them");
+        .contains(" 5 reset b does not have them");
     assertThat(simulate(ANNOUNCE + SYNC + SERVICE, "--drain a@30s"))
         .contains("kept (5 through a change of director), 0 reset, 0 lost");
   }

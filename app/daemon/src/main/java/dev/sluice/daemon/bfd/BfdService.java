@@ -141,7 +141,7 @@ public final class BfdService implements BfdSource, AutoCloseable {
     } catch (ExecutionException | TimeoutException e) {
       journal.accept(
           new JournalEvent.Bfd(
-              new BfdEvent.Warning("the sessions were not all taken over: " + reason(e))));
+              new BfdEvent.Warning("not all configured sessions were applied: " + reason(e))));
     }
   }
 

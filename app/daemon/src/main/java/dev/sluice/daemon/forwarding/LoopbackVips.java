@@ -52,7 +52,11 @@ public final class LoopbackVips {
   public LoopbackVips(Path path) {
     file =
         StateFile.runtime(
-            path, "notes of VIPs on lo", "rw-r--r--", Checksum.SECOND_LINE, StateFile.thread());
+            path,
+            "records of the VIPs on lo",
+            "rw-r--r--",
+            Checksum.SECOND_LINE,
+            StateFile.thread());
     file.load(text -> text.lines().skip(1).toList()).orElse(List.of()).forEach(this::readLine);
   }
 

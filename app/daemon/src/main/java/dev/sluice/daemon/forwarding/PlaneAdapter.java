@@ -254,7 +254,8 @@ public final class PlaneAdapter {
       look.accept(of);
     } catch (RuntimeException e) {
       director.post(
-          new Input.KernelFault("the plane was not looked after: " + ErrorText.of(e, LOG)));
+          new Input.KernelFault(
+              "periodic maintenance of the forwarding plane failed: " + ErrorText.of(e, LOG)));
     }
   }
 

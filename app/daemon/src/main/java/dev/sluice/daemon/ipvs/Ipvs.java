@@ -231,7 +231,9 @@ public final class Ipvs implements IpvsSource {
     } else if (!result.refusal().isEmpty() && outcomes.getLast().done()) {
       outcomes.set(
           outcomes.size() - 1,
-          IpvsOutcome.invalid("the table has it, and the plane does not yet: " + result.refusal()));
+          IpvsOutcome.invalid(
+              "the change was accepted, but the forwarding plane has not applied it yet: "
+                  + result.refusal()));
     }
     return outcomes;
   }

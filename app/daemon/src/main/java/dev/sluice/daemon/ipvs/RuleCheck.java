@@ -51,11 +51,11 @@ final class RuleCheck {
       plane = plane == null ? opener.open() : plane;
       if (plane == null) {
         return IpvsOutcome.invalid(
-            "the daemon runs with --plane none: it forwards nothing; start it without");
+            "the daemon runs with --plane none: it forwards nothing; start it without that option");
       }
       var table = new ServiceTable(List.of(IpvsMapping.service(rule)));
       for (Plane.Unsupported u : plane.unsupported(table)) {
-        return IpvsOutcome.invalid(u.reason() + "; the plane takes " + u.remedy());
+        return IpvsOutcome.invalid(u.reason() + "; use " + u.remedy());
       }
     } catch (PlaneException e) {
       return IpvsOutcome.invalid(String.valueOf(e.getMessage()));

@@ -266,9 +266,9 @@ public final class SyncDaemons {
       if (!outcome.done()) {
         LOG.log(
             System.Logger.Level.WARNING,
-            "the {0} sync daemon that ipvsadm had started does not run again: {1}",
+            "the {0} sync daemon that ipvsadm had started could not be restarted: {1}",
             daemon.role().name().toLowerCase(Locale.ROOT),
-            Objects.requireNonNullElse(outcome.detail(), "it runs already"));
+            Objects.requireNonNullElse(outcome.detail(), "it is already running"));
       }
     }
   }

@@ -71,7 +71,7 @@ public final class HandoverOrders {
     this.director = director;
     this.journal = journal;
     this.drained =
-        StateFile.runtime(runtime.drained(), "orders to drain", "rw-r--r--", Checksum.NONE, disk);
+        StateFile.runtime(runtime.drained(), "drain commands", "rw-r--r--", Checksum.NONE, disk);
     this.sites = new SiteOrderFile(runtime.siteOrders(), runtime.releasedSiteOrders());
     this.switchovers = new StandingBack(runtime.standingBack());
     this.machine = new MachineDrain(runtime.machineDrain(), disk);

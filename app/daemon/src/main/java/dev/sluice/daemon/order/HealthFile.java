@@ -36,7 +36,7 @@ public final class HealthFile {
               : new StateFile(
                   path,
                   "health of addresses",
-                  "name servers do not learn the health of addresses",
+                  "name servers cannot see whether the addresses are healthy",
                   Pattern.compile("[0-9a-f.:]+ => (UP|DOWN)"),
                   "rw-r--r--",
                   disk);

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * without versions stays where the releases look for it, for an upgrade and for the way back.
  */
 final class SiteOrderFile {
-  private static final String CONTENT = "orders to drain sites";
+  private static final String CONTENT = "drain commands for sites";
 
   /** The time, the order, the site; after a tab the origin, and pairs of an origin and its time. */
   private static final Pattern LINE =

@@ -22,7 +22,11 @@ final class StandingBack {
   StandingBack(Path file) {
     this.file = file;
     this.written =
-        StateFile.load(file, Checksum.FIRST_LINE, "switchovers are lost", StandingBack::parse)
+        StateFile.load(
+                file,
+                Checksum.FIRST_LINE,
+                "the standby state of earlier switchovers is lost",
+                StandingBack::parse)
             .orElse(Map.of());
   }
 

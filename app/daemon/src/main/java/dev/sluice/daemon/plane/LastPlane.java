@@ -42,7 +42,9 @@ public final class LastPlane {
     try {
       if (Files.exists(file(runtime)) && of(runtime).isEmpty()) {
         LostState.setAside(
-            file(runtime), "a change of the plane would have gone unnoticed", "it names no plane");
+            file(runtime),
+            "sluice cannot tell which forwarding plane was used last",
+            "it names no plane");
       }
       AtomicFile.createFolderOf(file(runtime));
       byte[] text = (kind.word() + "\n").getBytes(StandardCharsets.UTF_8);
@@ -50,7 +52,7 @@ public final class LastPlane {
     } catch (IOException e) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "the next daemon will not know which plane has forwarded: cannot write {0}: {1}",
+          "the next daemon will not know which forwarding plane was used: cannot write {0}: {1}",
           file(runtime),
           FileError.reason(e));
     }

@@ -166,7 +166,7 @@ public final class PlaneChoice implements PlaneFactory {
       }
       PlaneDecision instead = PlaneDecision.afterRefusal(beyondIpvs, machine(now));
       if (!instead.ipvs()) {
-        String fact = PlaneDecision.REFUSED + ", and IPVS is not used instead, as ";
+        String fact = PlaneDecision.REFUSED + ", and IPVS is not used instead, because ";
         var why = new Diagnosis(fact + instead.reason(), e.diagnosis().remedy());
         throw new PlaneException(why.prefixed("nothing is forwarded: "), e);
       }
@@ -195,7 +195,9 @@ public final class PlaneChoice implements PlaneFactory {
     }
     Kind kind = decision.kind();
     if (decision.ipvs()) {
-      LOG.log(System.Logger.Level.INFO, "the kernel's IPVS forwards, as " + decision.reason());
+      LOG.log(
+          System.Logger.Level.INFO,
+          "forwarding with the kernel's IPVS, because " + decision.reason());
     }
     if (before != kind) {
       StateFile.thread().execute(() -> LastPlane.keep(runtime, kind));
@@ -243,7 +245,7 @@ public final class PlaneChoice implements PlaneFactory {
     return List.of(
         ProblemCode.PLANE_FALLBACK.of(
             Subject.of(Subject.Kind.SETTING, "lvs_plane"),
-            "IPVS forwards, as "
+            "forwarding with IPVS, because "
                 + fresh(by).reason()
                 + ": there is no full NAT, maglev, allow or deny, syn_proxy, redispatch, connection"
                 + " limit or log, connection_sync, trace or block, and clients pass the firewall"));

@@ -71,7 +71,7 @@ public final class PidFile implements AutoCloseable {
     } catch (IOException e) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "runs without the pid file {0} for now: {1}; -p names another",
+          "runs without the pid file {0} for now: {1}; use -p to choose another path",
           absolute,
           FileError.reason(e));
       Thread _ = Thread.ofVirtual().name("sluice-pid-file").start(file::writeLater);

@@ -28,8 +28,7 @@ public final class RuntimeOwner {
           + runtime.directory()
           + " is not used: "
           + e.getMessage()
-          + "; name one with --runtime-dir that only you and root can fill, or call sluice as its"
-          + " owner";
+          + "; use --runtime-dir with a directory that only you and root can write to, or run sluice as the directory's owner";
     } catch (IOException e) {
       return null; // its user reports what is wrong with it
     }

@@ -72,8 +72,7 @@ final class PastFiles {
       unwritten = text;
       LOG.log(
           again ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,
-          "''sluice rollback'' could not bring this configuration back after the next"
-              + " one: cannot write {0}: {1}; it is retried every second",
+          "''sluice rollback'' will not be able to restore this configuration after the next change: cannot write {0}: {1}; it is retried every second",
           texts.current(),
           FileError.reason(e));
     }

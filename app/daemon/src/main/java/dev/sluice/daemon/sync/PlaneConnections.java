@@ -193,7 +193,9 @@ final class PlaneConnections implements ConnectionAccess {
       return null;
     } catch (ExecutionException e) {
       throw new IllegalStateException(
-          "connections of another director were not entered: " + e.getCause(), e);
+          "connections of another director could not be added to the connection table: "
+              + e.getCause(),
+          e);
     }
   }
 

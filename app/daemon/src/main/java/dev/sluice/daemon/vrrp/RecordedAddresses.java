@@ -24,7 +24,7 @@ final class RecordedAddresses {
     file =
         StateFile.runtime(
             runtime.directory().resolve("virtual-addresses"),
-            "notes of virtual addresses",
+            "records of the virtual addresses",
             "rw-r--r--",
             Checksum.SECOND_LINE,
             StateFile.thread());

@@ -28,7 +28,7 @@ class HealthFileTest {
     Path path = Files.writeString(folder.resolve("servers"), "192.0.2.21\n");
     HealthFile file = publishedAt(path);
     var refused = ProblemLifecycle.raised(ProblemCode.HEALTH_FILE_NOT_WRITTEN, file::problems);
-    assertThat(refused.problem().summary()).contains("something else is there");
+    assertThat(refused.problem().summary()).contains("the file has other content");
     file.moveTo(null);
     refused.assertEnded();
     assertThat(path).hasContent("192.0.2.21");

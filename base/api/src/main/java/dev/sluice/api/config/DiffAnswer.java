@@ -5,14 +5,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to {@code diff}: what would be another way if a file came into force.
+ * The answer to {@code diff}: what would change if a file were applied.
  *
  * @param configFile the file; empty: the daemon was started without one
  * @param generation that runs
- * @param changes a sentence part each; empty: the file says what runs
- * @param overridden the lines of the file that would not count, because the operator has changed
- *     their objects, a sentence each
- * @param refused why the daemon would not take the file, with the remedy; null: it would
+ * @param changes one phrase for each change; empty: the file equals the active configuration
+ * @param overridden the lines of the file that a runtime override takes precedence over, one
+ *     sentence each
+ * @param refused why the daemon would refuse the file, with the remedy; null: it would
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record DiffAnswer(

@@ -8,15 +8,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The answer to {@code reload}, {@code apply} and {@code rollback}.
  *
- * @param result {@code in_force}; {@code refused}: what ran runs on; {@code halfway}: the system
- *     would not do all that the file asks for; {@code no_trial}: there was nothing to roll back;
- *     {@code possible}: a dry run, which would have succeeded
+ * @param result {@code in_force}; {@code refused}: the previous configuration stays active; {@code
+ *     halfway}: the system would not do all that the file asks for; {@code no_trial}: there was
+ *     nothing to roll back; {@code possible}: a dry run, which would have succeeded
  * @param configFile empty: the daemon was started without one
  * @param generation that runs now
  * @param complaints warnings and errors about the file
  * @param errors those of them that are errors: lines that have no effect, or another one
- * @param changes what is not as before, a sentence part each
- * @param reason why it was not taken, with the remedy; null: it was
+ * @param changes what has changed, one phrase for each change
+ * @param reason why the file was refused, with the remedy; null: it was accepted
  * @param fileFaults what the file has and the daemon does not run, in sentences
  */
 @Json(naming = Json.Naming.LowerUnderscore)

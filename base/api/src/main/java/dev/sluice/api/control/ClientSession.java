@@ -122,7 +122,7 @@ final class ClientSession {
         LOG.log(
             System.Logger.Level.WARNING,
             "a client of the control socket read nothing of its answer for {0} s and was cut off;"
-                + " further ones are not mentioned",
+                + " further cases are not logged",
             patience.toSeconds());
       }
       client.close();

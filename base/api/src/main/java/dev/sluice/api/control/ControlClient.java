@@ -205,8 +205,7 @@ public final class ControlClient {
             new NoDaemonException(
                 "the daemon closed "
                     + runtime.controlSocket()
-                    + " without an answer, or in the middle of one: it is stopping, or look at its"
-                    + " log",
+                    + " without an answer, or in the middle of one: it may be stopping; see its log",
                 false);
         case StuckDaemonException still ->
             new NoDaemonException(

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * @param text the log's sentence
  * @param subject what it is about; null: the daemon
  * @param service as {@code 192.0.2.10:80/tcp}; null: of none
- * @param before the state, priority or weight that was; null: it has none, or nobody knows
- * @param after the same now: {@code MASTER}, {@code up}, {@code 100}
- * @param cause in a sentence part; null: none is told apart from the text
+ * @param before the previous state, priority or weight; null: there is none, or it is unknown
+ * @param after the new state, priority or weight: {@code MASTER}, {@code up}, {@code 100}
+ * @param cause the cause, as a phrase; null: the event has no cause separate from its text
  * @param serviceName the service's name; null: it has none
  * @param realName the name of the real server that is its subject; null: it has none
  * @param code of the problem that began, changed or ended; null: the event is of another type

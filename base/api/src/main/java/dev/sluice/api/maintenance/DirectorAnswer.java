@@ -10,18 +10,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * The answer to {@code drain director}.
  *
- * @param result {@code done}; {@code begun}: the others are told, and take over now; {@code
- *     possible}: all could go; {@code refused}: nothing was done; {@code nobody}: some addresses
- *     are here again, as no other director took them; {@code stays}: the order is carried out, and
- *     all addresses are where they were
+ * @param result {@code done}; {@code begun}: the other directors were notified, and are taking
+ *     over; {@code possible}: all could go; {@code refused}: nothing was done; {@code nobody}: some
+ *     addresses are here again, as no other director took them; {@code stays}: the command was
+ *     carried out, and all addresses are where they were
  * @param moves one for each instance or sync group with addresses here, with the same words; of a
  *     refusal only those that cannot go
  * @param reason why it was refused as a whole, or why clients still come; null: each move has its
  *     own, or it was not
  * @param connections what happens to those that the other directors do not know, and what a forced
- *     order breaks, in a sentence; null: nothing
- * @param announced the addresses that routers are told of; of a refusal only those that cannot go
- * @param note why the next daemon would not know of the order; null: it would
+ *     command breaks, in a sentence; null: nothing
+ * @param announced the addresses that are announced to routers; of a refusal only those that cannot
+ *     go
+ * @param note why the next daemon would not know of the command; null: it would
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record DirectorAnswer(
@@ -94,8 +95,8 @@ public record DirectorAnswer(
   /**
    * An announced address.
    *
-   * @param state its class after the order, or {@code withdrawn}; of an undrain that is only tried,
-   *     the present one
+   * @param state its route class after the command, or {@code withdrawn}; of an undrain that is
+   *     only tried, the present one
    * @param others the directors that announce it as up or backup
    * @param obstacle why its clients may suffer, with the remedy; null: they do not
    */

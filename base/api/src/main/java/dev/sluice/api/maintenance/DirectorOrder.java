@@ -4,13 +4,14 @@ import io.avaje.jsonb.Json;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An order to give the addresses of all VRRP instances, and the announced ones, to other directors.
+ * A command to move the addresses of all VRRP instances, and the announced ones, to other
+ * directors.
  *
- * @param back ends the state that the order leaves behind
- * @param force also the addresses of instances that the others are not ready for
- * @param waits answer when the others have them, and not when they are told to take them
+ * @param back ends the standby state that this command caused
+ * @param force also move the addresses of instances that the other directors are not ready for
+ * @param waits answer only when the other directors have taken the addresses
  * @param dryRun only say whether all can go
- * @param by who gives the order, for the log; null: unknown. By HTTP it is always the token
+ * @param by who sent the command, for the log; null: unknown. By HTTP it is always the token
  * @param survivesReboot the drain does not end with a reboot. False is kept as null, since an older
  *     daemon refuses the field
  */

@@ -6,8 +6,8 @@ import java.util.List;
 /**
  * The state of the servers of a {@link ServerWait}.
  *
- * @param done what was waited for is true
- * @param futile it is not, and waiting longer does not help
+ * @param done whether the servers have reached the requested state
+ * @param futile whether they have not, and waiting longer will not help
  * @param connections that are left, in the whole cluster
  * @param idle connections that are not waited for: they had no packet for {@code drain_idle}
  * @param waitingFor why it is not done, in sentences

@@ -8,13 +8,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The answer to {@code switchover}.
  *
- * @param result {@code done}: the addresses have moved; {@code stays}: the order is carried out,
+ * @param result {@code done}: the addresses have moved; {@code stays}: the command was carried out,
  *     and they are where they were; {@code refused}: nothing was done; {@code nobody}: no other
  *     director took them, so they are here again; {@code possible}: a dry run, which would have
  *     succeeded
  * @param instances that moved, or would have: the members of a sync group move together
  * @param master the router that has the addresses now; null: not known
- * @param tookMs from our last word as MASTER to the first one of the next; null: nothing moved
+ * @param tookMs from this director's last advert as MASTER to the new master's first advert; null:
+ *     nothing moved
  * @param reason why it was refused, or nothing moved, with the remedy; null: it moved
  * @param connections which connections break, in a sentence; null: nothing, as far as is known
  * @param successor the director that a dry run would move the addresses to; null: not known

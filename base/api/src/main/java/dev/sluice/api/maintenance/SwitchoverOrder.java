@@ -4,13 +4,13 @@ import io.avaje.jsonb.Json;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An order to give the addresses of a VRRP instance, and of its sync group, to another director.
+ * A command to move the addresses of a VRRP instance, and of its sync group, to another director.
  *
  * @param instance its name, or that of a sync group
  * @param to the director that is to have them: its address or host name; null: whoever is next
- * @param back ends the state that the order leaves behind
+ * @param back ends the standby state that this command caused
  * @param force without asking the other directors
- * @param by who gives the order, for the log; null: unknown. By HTTP it is always the token
+ * @param by who sent the command, for the log; null: unknown. By HTTP it is always the token
  */
 @Json
 public record SwitchoverOrder(

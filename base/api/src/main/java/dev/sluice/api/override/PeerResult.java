@@ -5,7 +5,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What came of a shared change on another director.
+ * The result of a shared change on another director.
  *
  * @param name its host name; null: it was never heard
  * @param reason why the change is not active there; null: it is, or would be

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * A change of the running services, made without editing the configuration file. It overrides the
  * file until it is reset, or until the file drops its object.
  *
- * @param operation the kind of change, which says what of the rest counts
+ * @param operation the kind of change, which determines the fields that apply
  * @param service a name, an address with or without port and protocol, or {@code fwmark 7}; null:
  *     every service that has the server; of {@code block}: all services
  * @param real a server's name, or its address with or without port; null: every server of the

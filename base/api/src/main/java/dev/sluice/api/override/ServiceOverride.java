@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param deadline ISO-8601, UTC, of {@code drain}; null: none
  * @param then what becomes of connections after the deadline; null: none
  * @param added the file does not have it
- * @param removed the file has it, and it does not run
+ * @param removed the file has it, but an override has removed it
  * @param block the text of an added service; else null
  * @param name of an added server; null: it has none
  */

@@ -58,10 +58,10 @@ public enum Operation {
       Right.HEALTH,
       Route.at("/healthz", "getHealth", "Whether clients that are sent to this director are served")
           .with(
-              text("service", "one service, as 192.0.2.10:80 or by name"),
+              text("service", "check only this service, given as 192.0.2.10:80 or by name"),
               text(
                   "address",
-                  "instead: whether the site wants clients at a virtual address; this: the one that is asked"))
+                  "check instead whether the site should get clients at this virtual address; 'this' means the address that the request was sent to"))
           .failsWith(503)),
   METRICS(
       "metrics",
@@ -69,7 +69,10 @@ public enum Operation {
       MetricsText.class,
       Right.METRICS,
       Route.at("/metrics", "getMetrics", "The metrics, in the text format of Prometheus")
-          .with(flag("exporter_names", "also under the names of keepalived's exporters"))),
+          .with(
+              flag(
+                  "exporter_names",
+                  "also write the metrics under the names that keepalived's exporters use"))),
   EXPORTER_METRICS(
       "exporter-metrics", Request.ExporterMetrics.class, MetricsText.class, Right.METRICS),
   STATUS(
@@ -77,7 +80,8 @@ public enum Operation {
       Request.Status.class,
       StatusReport.class,
       Right.STATUS,
-      Route.at("/api/v1/status", "getStatus", "The daemon without its services")),
+      Route.at(
+          "/api/v1/status", "getStatus", "The status of the daemon, without the list of services")),
   TEXT("text", Request.Text.class, MetricsText.class, Right.READ),
   OVERVIEW(
       "overview",
@@ -87,13 +91,13 @@ public enum Operation {
       Route.at(
               "/api/v1/overview",
               "getOverview",
-              "The cluster at one glance: directors, warnings, services without servers")
+              "An overview of the cluster: directors, warnings, services without servers")
           .with(
               number(
                   "since",
                   0,
                   Long.MAX_VALUE,
-                  "the edition of an answer: only services that changed since; 0 for the first"))
+                  "the edition of an earlier answer, to get only the services that have changed since; 0 in the first request"))
           .compressed()),
   HISTORY(
       "history",
@@ -114,13 +118,16 @@ public enum Operation {
               "listServices",
               "The services with their servers, a page at a time")
           .with(
-              text("name", "of the service, or of one of its servers"),
+              text("name", "the name of the service, or of one of its servers"),
               text("state", "up, degraded, below_quorum, down or never_reached"))
           .paged("services", StatusReport.Service.class)),
   SERVICE(
       Right.STATUS,
       Route.at("/api/v1/services/{name}", "getService", "One service")
-          .with(requiredText("name", "its name, or 192.0.2.10:80/tcp; shorter where that is clear"))
+          .with(
+              requiredText(
+                  "name",
+                  "its name, or 192.0.2.10:80/tcp; a shorter form works if it matches only one service"))
           .failsWith(404, 409)),
   EVENTS(
       "events",
@@ -130,11 +137,18 @@ public enum Operation {
       Route.at(
               "/api/v1/events",
               "listEvents",
-              "What happened; with 'Accept: text/event-stream' a stream of what happens")
+              "The event log; with 'Accept: text/event-stream', a live stream of events")
           .with(
               number(
-                  "since", 0, Long.MAX_VALUE, "those after this number; without it only new ones"),
-              number("wait_seconds", 0, 60, "for one, where there is none; up to 60"))
+                  "since",
+                  0,
+                  Long.MAX_VALUE,
+                  "return the events after this number; by default, only new events"),
+              number(
+                  "wait_seconds",
+                  0,
+                  60,
+                  "seconds to wait for an event if there is none yet; up to 60"))
           .waiting()),
   OPEN_API(Right.STATUS, Route.at("/api/v1/openapi.json", "getOpenApi", "This API's description")),
 
@@ -173,12 +187,16 @@ public enum Operation {
       Route.at(
               "/api/v1/which",
               "which",
-              "The server that a client would get now, and why; asking changes nothing")
+              "The server that a client would get now, and why; the request changes nothing")
           .with(
-              requiredText("client", "its address, with or without port"),
-              requiredText("service", "where it connects to, as 192.0.2.10:80 or by name"),
-              text("protocol", "tcp, udp or sctp; else that of the service there"),
-              text("device", "where its packets come in; else any"))
+              requiredText("client", "the client's address, with or without port"),
+              requiredText(
+                  "service",
+                  "the service that the client connects to, as 192.0.2.10:80 or by name"),
+              text(
+                  "protocol",
+                  "tcp, udp or sctp; by default, the protocol of the service at that address"),
+              text("device", "the interface on which the client's packets arrive; by default, any"))
           .failsWith(400)),
   TRACE(
       "trace",
@@ -191,10 +209,18 @@ public enum Operation {
               "Packets as the forwarding plane sees them, with its verdicts")
           .with(
               text("host", "an address, a name, or a network as ADDRESS/BITS"),
-              number("port", 0, 65_535, "of one of the packet's ends"),
-              number("count", 1, 10_000, "answer when there are so many; 1000 without it"),
-              number("seconds", 0, 60, "answer then at the latest, up to 60; 5 without it"),
-              number("after", 0, Integer.MAX_VALUE, "'last' of the answer before, to miss none"))
+              number("port", 0, 65_535, "the packet's source or destination port"),
+              number("count", 1, 10_000, "return after this many packets; default 1000"),
+              number(
+                  "seconds",
+                  0,
+                  60,
+                  "return after this many seconds at the latest, up to 60; default 5"),
+              number(
+                  "after",
+                  0,
+                  Integer.MAX_VALUE,
+                  "the value of 'last' in the previous answer, so that no packet is missed"))
           .waiting()),
   CONFIGURATION(
       "configuration",
@@ -277,13 +303,18 @@ public enum Operation {
       Route.at(
               "/api/v1/wait",
               "waitForServers",
-              "Wait until servers are drained, or up; 409: they are not, and with Retry-After they may be later")
+              "Wait until servers are drained, or up; status 409 means that they are not, and a Retry-After header means that waiting longer may help")
           .with(
-              text("until", "drained (without it) or up"),
-              text("real", "a server's name or address; without it all of the service"),
-              text("service", "only there; without it every service that has the server"),
-              text("site", "instead: until the clients have left this drained site"),
-              number("wait_seconds", 0, ServerWait.MOST_SECONDS, "up to 60, as without it"))
+              text("until", "drained (the default) or up"),
+              text("real", "a server's name or address; by default, all servers of the service"),
+              text(
+                  "service", "only in this service; by default, every service that has the server"),
+              text("site", "wait instead until the clients have left this drained site"),
+              number(
+                  "wait_seconds",
+                  0,
+                  ServerWait.MOST_SECONDS,
+                  "seconds to wait, up to 60; default 60"))
           .failsWith(400, 404, 409)
           .waiting()),
 
@@ -295,7 +326,7 @@ public enum Operation {
       ReloadAnswer.class,
       Right.CHANGE,
       Route.at("/api/v1/reload", "reload", "Reload the configuration")
-          .with(flag("force", "also if everything that is running would be removed"))),
+          .with(flag("force", "reload even if everything that is running would be removed"))),
   RESTORE(
       "restore",
       Request.Restore.class,

@@ -65,8 +65,9 @@ public final class Route {
   Route paged(String field, Class<?> element) {
     paging = new Paging(field, element);
     return with(
-        Parameter.number("limit", 1, 10_000, "the most elements, up to 10000; 1000 without it"),
-        Parameter.number("from", 0, Long.MAX_VALUE, "as 'next' of the page before has it"));
+        Parameter.number(
+            "limit", 1, 10_000, "the maximum number of elements, up to 10000; default 1000"),
+        Parameter.number("from", 0, Long.MAX_VALUE, "the value of 'next' in the previous page"));
   }
 
   /** The answer can be long: clients that accept gzip get it. */

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * The addresses that this director announces to routers, and the program that does it.
  *
  * @param routingDaemon {@code bird} or {@code frr}
- * @param answers whether that one answers at its control socket
+ * @param answers whether the routing daemon answers at its control socket
  * @param drainedSince since when {@code drain director} holds; ISO-8601, UTC; null: it does not
  */
 @Json(naming = Json.Naming.LowerUnderscore)
@@ -22,7 +22,7 @@ public record AnnounceReport(
   /**
    * A BGP session or an OSPF instance of the routing daemon.
    *
-   * @param state in its own words
+   * @param state as the routing daemon reports it
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Session(String name, boolean established, String state) {}
@@ -34,7 +34,7 @@ public record AnnounceReport(
    *     withdrawn}
    * @param since ISO-8601, UTC
    * @param reason why it is in this state
-   * @param exportedTo the sessions by which the routing daemon told of it when it was last asked
+   * @param exportedTo the sessions through which the routing daemon exported it at the last poll
    * @param others the peers of {@code connection_sync} that announce it as up or backup
    * @param aggregate the network by which it is exported, if it has no route of its own
    */

@@ -6,18 +6,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster at one glance, as seen from one director: short also with ten thousand services.
- * Times are ISO-8601 in UTC.
+ * An overview of the cluster, as seen from one director. It stays short even with ten thousand
+ * services. Times are ISO-8601 in UTC.
  *
  * @param at the moment of this answer
  * @param name the director's host name
  * @param configFile null: started without one
  * @param directors this one first
- * @param warnings what needs a human, a sentence each; the first hundred
+ * @param warnings problems that need an operator, one sentence each; the first hundred
  * @param moreWarnings whether there are others
  * @param changes the number of runtime overrides
  * @param services with what is in a row of a list; their servers have answers of their own
- * @param edition names this answer in the next question; null: only changes are numbered
+ * @param edition identifies this answer in the next request; null: only changes are numbered
  * @param since {@code services} has only those that changed since this edition; null: all
  * @param site of this director, with the other sites; null: it has none
  * @param sharesChanges whether {@code share_changes} is configured
@@ -50,9 +50,9 @@ public record Overview(
   /**
    * A director.
    *
-   * @param name by which it calls itself, or did so last; null: it never did
-   * @param address by which this one knows it; null: it is this one
-   * @param answers whether it says how it stands
+   * @param name the name that it last reported; null: it never reported one
+   * @param address the address under which this director knows it; null: it is this director
+   * @param answers whether it reports its state
    * @param reason why not; null: it does
    * @param awaySince since when it cannot be reached; null: it can
    * @param state its version, sync state, drift and Trouble; null: it is this one

@@ -128,7 +128,7 @@ public final class ServerTrouble {
     }
     long drained = s.reals().stream().filter(ServerTrouble::isDrained).count();
     if (drained > 0 && s.state().lacksQuorum()) {
-      parts.add("an operator drains " + drained + " of " + s.reals().size());
+      parts.add("drained by an operator: " + drained + " of " + s.reals().size());
     }
     fallback(s).ifPresent(parts::add);
     return String.join("; ", parts);

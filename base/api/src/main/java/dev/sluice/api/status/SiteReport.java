@@ -45,10 +45,11 @@ public record SiteReport(
    * @param state the first that applies of {@code drained}, {@code unreachable}, {@code unknown}
    *     (its directors are of an older version), {@code borrowing}, {@code down}, {@code standby}
    *     and {@code serving}
-   * @param healthy whether it wants clients at one of its addresses at least; null: it does not say
+   * @param healthy whether it wants clients at one of its addresses at least; null: it does not
+   *     report that
    * @param serversUp its own servers that take clients in all their services, by address; null: it
-   *     does not say
-   * @param servers all its own servers; null: it does not say
+   *     does not report that
+   * @param servers all its own servers; null: it does not report that
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Line(

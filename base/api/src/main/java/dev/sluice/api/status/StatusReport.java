@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param configFile null: started without a file
  * @param startedAt ISO-8601, UTC
  * @param warnings the {@code problems} as sentences, except those in {@code flapping}
- * @param vrrpLoop how punctual VRRP is
- * @param signs that clients are not served although checks pass, or will not be
+ * @param vrrpLoop how late the timers of the VRRP thread run
+ * @param signs symptoms that clients are not served, or will not be served, although checks pass
  * @param bfdUnmatched packets of no BFD session, by why they were dropped
  * @param peers directors that connections are shared with
  * @param refusal why the newest configuration file is not, or not wholly, active, in a sentence
@@ -122,11 +122,11 @@ public record StatusReport(
   /**
    * Another director of {@code connection_sync}.
    *
-   * @param taking how its connections come here
-   * @param giving how ours go there
+   * @param taking the sync of its connections to this director
+   * @param giving the sync of this director's connections to it
    * @param unknown connections that it sent and whose services are not here
-   * @param homeless the same: those for which the table had no room
-   * @param clashed the same: those of full NAT whose local address and port were in use here
+   * @param homeless connections that it sent and that did not fit into the table
+   * @param clashed full NAT connections that it sent, whose local address and port were in use here
    * @param state its version, sync state, drift and Trouble; null: the daemon is older
    */
   @Json(naming = Json.Naming.LowerUnderscore)
@@ -146,7 +146,7 @@ public record StatusReport(
    *     behind}: the receiver lags or cannot continue some connections, {@code apart}
    * @param reason why it is not in sync; empty: it is
    * @param connections sent since the daemon began, repetitions included
-   * @param behindMs age of the newest news that was not confirmed; null: not known
+   * @param behindMs age of the newest update that was not confirmed; null: not known
    * @param withoutRoom live connections that have found no room at the receiver since its last full
    *     copy, repetitions included
    */
@@ -203,7 +203,7 @@ public record StatusReport(
   /**
    * The VRRP thread since its start.
    *
-   * @param realTime whether it has the real-time class
+   * @param realTime whether the thread has real-time priority
    * @param timers that ran
    * @param lateMedianMicros how late, in microseconds, to a factor of two
    * @param unmatched packets that no instance could be found for
@@ -225,7 +225,7 @@ public record StatusReport(
    * A {@code vrrp_script}, or a notify script that has been running for a while.
    *
    * @param result {@code unknown}, {@code good} or {@code bad}; {@code running}: a notify script
-   * @param flaps how often it was good and no longer is
+   * @param flaps how often its result changed from good to bad
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Script(String name, ScriptResult result, String evidence, long flaps) {}
@@ -245,7 +245,8 @@ public record StatusReport(
    *     say
    * @param persistence seconds for which a client stays with its server; 0: each connection is
    *     scheduled
-   * @param clientPrefix with persistence: clients that agree in so many leading bits are one
+   * @param clientPrefix with persistence: clients whose addresses share this many leading bits are
+   *     treated as one
    * @param outPackets of the servers; 0 where their answers do not pass this director
    * @param drops packets that were dropped, by the plane's verdict; null: none, or an older daemon
    *     does not count them
@@ -511,7 +512,7 @@ public record StatusReport(
   /**
    * How full the table of connections is, without half-open ones.
    *
-   * @param full whether some had to give way to newer ones within the last minute
+   * @param full whether connections were evicted for newer ones within the last minute
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record ConnectionTable(long entries, long places, boolean full) {
@@ -541,9 +542,10 @@ public record StatusReport(
    * @param since of the state; ISO-8601, UTC
    * @param reason why it is not up; empty: it is
    * @param txMs milliseconds between our packets, as negotiated
-   * @param rxMs the same of the neighbour's; 0: it was not heard
-   * @param detectionMs so long a silence counts as failure; 0: the neighbour was not heard
-   * @param flaps how often it was up and failed; an administrator who takes it down is no failure
+   * @param rxMs milliseconds between the neighbour's packets; 0: none was received
+   * @param detectionMs the session fails after this long without a packet; 0: no packet was
+   *     received
+   * @param flaps how often it was up and failed; an administrative shutdown does not count
    * @param counters by name; those of dropped packets begin with {@code dropped_}
    */
   @Json(naming = Json.Naming.LowerUnderscore)

@@ -14,9 +14,10 @@ import org.jspecify.annotations.Nullable;
  * @param since ISO-8601, UTC: in this state since
  * @param cause why it is in this state
  * @param faults reasons of FAULT, in words
- * @param source the address it speaks from; null: none
- * @param masterPriority of the master heard; 0: none heard, or it said that it leaves
- * @param preempt whether it takes over from a lower master that lives
+ * @param source the source address of its adverts; null: none
+ * @param masterPriority the priority in the master's adverts; 0: none was received, or the master
+ *     has resigned
+ * @param preempt whether it preempts a running master with a lower priority
  * @param group its sync group; null: none
  * @param timerMs until the next deadline: advert (MASTER), Master_Down (BACKUP); null: none
  * @param preemptDelayMs what is left of preempt_delay; null: none runs
@@ -25,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param history its last changes of state, the newest first
  * @param decisions the chain that led to its state, the oldest first
  * @param lease of its addresses
- * @param standsBackSince ISO-8601, UTC: {@code sluice switchover} had it leave the mastership, and
- *     it does not take a living master's place; null: it does what its configuration says
+ * @param standsBackSince ISO-8601, UTC: {@code sluice switchover} made it leave MASTER, and it does
+ *     not preempt a running master; null: it does what its configuration says
  * @param copies of its adverts, on the sync port; null: there is no connection sync, or the daemon
  *     is older
  */
@@ -82,10 +83,10 @@ public record VrrpReport(
    *
    * @param at ISO-8601, UTC
    * @param state the one decided for
-   * @param text why, as a sentence part
+   * @param text the reason, as a phrase
    * @param priority our effective priority then
-   * @param terms its sum in words
-   * @param other the router that had a say; null: none
+   * @param terms how that priority was calculated, in words
+   * @param other the other router that influenced the decision; null: none
    * @param otherPriority its priority; 0 also when it left
    */
   @Json(naming = Json.Naming.LowerUnderscore)
@@ -101,8 +102,10 @@ public record VrrpReport(
   /**
    * {@code vip_lease}.
    *
-   * @param seconds that the kernel keeps an address that we no longer renew; 0: for ever
-   * @param runs whether it does now: not before another router of the group was heard
+   * @param seconds how long the kernel keeps an address that the daemon no longer renews; 0:
+   *     forever
+   * @param runs whether the lease is active; it starts when another router of the group has been
+   *     seen
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Lease(int seconds, boolean runs) {}

@@ -2,6 +2,6 @@ package dev.sluice.api.token;
 
 import io.avaje.jsonb.Json;
 
-/** A browser's user shows a token. */
+/** A sign-in with a token, from a browser. */
 @Json
 public record SignIn(String token) {}

@@ -173,7 +173,7 @@ public final class Tokens {
 
   private Path file(String name) {
     if (!isName(name)) {
-      throw new IllegalArgumentException("'" + name + "' is not a name of a token");
+      throw new IllegalArgumentException("'" + name + "' is not a valid token name");
     }
     return folder.resolve(name);
   }

@@ -4,7 +4,7 @@ import io.avaje.jsonb.Json;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who asks by HTTP.
+ * The identity of an HTTP client.
  *
  * @param name of the token; null: none was shown
  * @param role {@code none}, {@code read_only}, {@code admin}

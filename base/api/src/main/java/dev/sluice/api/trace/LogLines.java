@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * New lines of the connection log.
  *
  * @param lines the oldest first; empty: none came in the time given
- * @param last the number to ask with next
+ * @param last the value for 'since' in the next request
  * @param skipped lines after the number asked with that the daemon no longer has in memory
  */
 @Json(naming = Json.Naming.LowerUnderscore)

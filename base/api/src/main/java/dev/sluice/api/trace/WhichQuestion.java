@@ -62,7 +62,11 @@ public record WhichQuestion(
     }
     if (from.address instanceof Inet4Address != to.address instanceof Inet4Address) {
       throw new IllegalArgumentException(
-          "no packet goes from " + from.text + " to " + to.text + ": one is of IPv6");
+          "no packet goes from "
+              + from.text
+              + " to "
+              + to.text
+              + ": one address is IPv4 and the other is IPv6");
     }
     return new WhichQuestion(from.text, from.port, to.text, to.port, wanted, device);
   }

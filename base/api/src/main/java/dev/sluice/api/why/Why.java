@@ -169,7 +169,8 @@ public record Why(
       List<String> facts = new ArrayList<>();
       if (copies.unavailable() != null) {
         facts.add(
-            "none, so a filter for VRRP would cause a second master: " + copies.unavailable());
+            "no copies of adverts are exchanged, so a firewall that drops VRRP would cause a second master: "
+                + copies.unavailable());
       }
       if (!copies.answering().isEmpty()) {
         facts.add(
@@ -227,7 +228,8 @@ public record Why(
         if (t.kind() == TrackerKind.BFD && fault.equals("BFD session " + t.name() + " is down")) {
           return ": " + t.evidence();
         }
-        if (t.kind() == TrackerKind.PLANE && fault.equals("no plane forwards for its addresses")) {
+        if (t.kind() == TrackerKind.PLANE
+            && fault.equals("the forwarding plane does not serve its addresses")) {
           return ": " + t.evidence();
         }
       }
@@ -278,7 +280,7 @@ public record Why(
     /** The machine's own last word. */
     private void election() {
       if (i.decisions().isEmpty()) {
-        add("election", true, "nothing was decided yet");
+        add("election", true, "no election has taken place yet");
         return;
       }
       Decision last = i.decisions().getLast();
@@ -361,7 +363,7 @@ public record Why(
           decisive = term;
         }
       }
-      return head + (decisive == null ? "nothing was decided yet" : decisive.text());
+      return head + (decisive == null ? "no election has taken place yet" : decisive.text());
     }
   }
 }

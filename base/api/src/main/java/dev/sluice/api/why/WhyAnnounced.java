@@ -9,9 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to {@code why vip} for an address that routers are to be told of.
+ * The answer to {@code why vip} for an address that is announced to routers.
  *
- * @param announced the address, and how it stands
+ * @param announced the address and its state
  * @param chain the conditions: {@code plane}, {@code table}, {@code quorum}, {@code connections},
  *     {@code drain}, {@code hold_up}, and {@code kernel} if that refuses; then {@code export} and
  *     {@code others}, which decide nothing

@@ -193,7 +193,7 @@ class ClientLimitsTest {
     try (var _ = open(2, Duration.ofMinutes(1), (_, _) -> broken)) {
       assertThatThrownBy(() -> Lines.ask(runtime, STATUS))
           .isInstanceOf(NoDaemonException.class)
-          .hasMessageContaining("look at its log");
+          .hasMessageContaining("see its log");
     }
   }
 

@@ -93,8 +93,7 @@ class ServerTroubleTest {
   void drainedServersAreNamedWhereTheyAreMissing() {
     assertThat(of("down", real(1, "down"), real(2, "draining")))
         .containsExactly(
-            "192.0.2.10:80/tcp is down: 1 of 2 servers is down (10.0.0.1: connection refused); an"
-                + " operator drains 1 of 2; remedy: sluice undrain service 192.0.2.10:80/tcp");
+            "192.0.2.10:80/tcp is down: 1 of 2 servers is down (10.0.0.1: connection refused); drained by an operator: 1 of 2; remedy: sluice undrain service 192.0.2.10:80/tcp");
   }
 
   @Test

@@ -30,7 +30,7 @@ class WhichQuestionTest {
         "198.51.100.7   | 192.0.2.10:99999  | expected the service's address and port",
         "198.51.100.7   | 192.0.2.10:80/x   | expected tcp, udp or sctp",
         "198.51.100.7   | 192.0.2.10:80/tcp | is not of udp",
-        "198.51.100.7   | [2001:db8::9]:80  | one is of IPv6",
+        "198.51.100.7   | [2001:db8::9]:80  | one address is IPv4 and the other is IPv6",
         "198.51.100.7   | [2001:db8:::9]:80 | expected the service's address and port"
       })
   void othersAreRefusedWithTheReason(String client, String service, String reason) {

@@ -78,7 +78,7 @@ final class PemKey {
       throw new PemException(
           file,
           locked
-              ? "the password does not open the key in " + file
+              ? "the password does not decrypt the key in " + file
               : "the key in " + file + " cannot be understood");
     }
   }
@@ -91,7 +91,7 @@ final class PemKey {
         // another algorithm's
       }
     }
-    throw new InvalidKeySpecException("neither RSA nor of an elliptic curve");
+    throw new InvalidKeySpecException("neither an RSA nor an EC key");
   }
 
   private static byte[] wrapped(byte[] algorithm, byte[] key) {

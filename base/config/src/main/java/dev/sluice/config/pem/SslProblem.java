@@ -43,7 +43,7 @@ public record SslProblem(
                         "renew it, then reload")));
       }
     } catch (PemException e) {
-      problems.add(unreadable(e, "without it SSL_GET shows no certificate, and " + DOWN));
+      problems.add(unreadable(e, "without it SSL_GET sends no client certificate, and " + DOWN));
     }
     String authority = ssl.authority();
     try {

@@ -43,7 +43,7 @@ final class RootTable {
                 b.staticAddresses.add(parsed.address());
               }
             })
-        .meaning("Addresses that are present in every state.");
+        .meaning("Addresses that are always configured, whatever the VRRP state.");
     TABLE
         .lines(
             "static_routes",
@@ -55,7 +55,7 @@ final class RootTable {
                 b.staticRoutes.add(route);
               }
             })
-        .meaning("Routes that are present in every state.");
+        .meaning("Routes that are always configured, whatever the VRRP state.");
     TABLE
         .lines(
             "static_rules",
@@ -67,7 +67,7 @@ final class RootTable {
                 b.staticRules.add(rule);
               }
             })
-        .meaning("Routing rules that are present in every state.");
+        .meaning("Routing rules that are always configured, whatever the VRRP state.");
     Block<BlockValues> group = Block.named("track_group");
     Setting<List<Word>> members =
         group.list("group", "INSTANCE", Args::rest).meaning("The instances.");
@@ -86,8 +86,7 @@ final class RootTable {
                     new TrackGroup(
                         child.name, child.concat(members).stream().map(Word::text).toList())))
         .meaning(
-            "Instances affected by the loss of a static object; sluice restores the object"
-                + " immediately instead.");
+            "In keepalived, the instances that fail when a static address, route or rule is removed. sluice restores it immediately instead.");
   }
 
   /** Several blocks count as one. */
@@ -120,7 +119,7 @@ final class RootTable {
             (b, child, context) -> b.kubernetes = child)
         .since("sluice")
         .meaning(
-            "Gives the Services of type LoadBalancer of a Kubernetes cluster addresses, and serves them.");
+            "Assigns addresses to a Kubernetes cluster's Services of type LoadBalancer, and serves them.");
   }
 
   private static void api() {
@@ -146,7 +145,7 @@ final class RootTable {
         .error(
             args.at(),
             "second-cluster",
-            "there is a block kubernetes already",
+            "there is already a kubernetes block",
             "this one is skipped",
             "a daemon serves one cluster");
     return null;

@@ -116,7 +116,7 @@ final class Generator {
         return malformed(line, diagnostics, "'" + parts[i].strip() + "' is not a number");
       }
       if (Math.abs(numbers[i - 1]) > (1L << 40)) {
-        return malformed(line, diagnostics, "'" + parts[i].strip() + "' is too far away");
+        return malformed(line, diagnostics, "'" + parts[i].strip() + "' is out of range");
       }
     }
     if (variable.isEmpty() || !Definitions.isNameStart(variable.charAt(0))) {

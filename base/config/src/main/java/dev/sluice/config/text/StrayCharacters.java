@@ -253,7 +253,7 @@ enum StrayCharacters {
       case MERGE -> "this is a marker of an unresolved merge conflict";
       case TEMPLATE -> "a placeholder was never filled in: " + text;
       case UNDEFINED -> "nothing defines " + text + " here";
-      case UNBRACED -> text + " is not replaced where text follows at once";
+      case UNBRACED -> text + " is not replaced when other text follows it directly";
       case NUL -> "the line contains a NUL byte";
     };
   }
@@ -262,7 +262,7 @@ enum StrayCharacters {
   String remedy(String text, String file) {
     return switch (this) {
       case BLANK, INVISIBLE ->
-          "all of them at once: sed -i 's/"
+          "replace all of them with: sed -i 's/"
               + bytes(text.charAt(0))
               + "/"
               + plain(this, text.charAt(0))

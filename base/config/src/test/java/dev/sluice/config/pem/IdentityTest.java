@@ -117,8 +117,8 @@ class IdentityTest {
     fails("k", null, null, "there is no certificate in");
     fails("c", null, null, "there is no private key in");
     fails("c", "old-aes256", null, "needs a password");
-    fails("c", "old-aes256", "falsch", "the password does not open the key in");
-    fails("c", "new-aes256", "falsch", "the password does not open the key in");
+    fails("c", "old-aes256", "falsch", "the password does not decrypt the key in");
+    fails("c", "new-aes256", "falsch", "the password does not decrypt the key in");
     fails("c", "scrypt", "geheim", "openssl pkcs8 -topk8");
     fails("c", "ec", null, "is not that of the first certificate in");
     fails("ec.crt", "ed", null, "is not that of the first certificate in");

@@ -130,7 +130,7 @@ public final class BpfFs implements AutoCloseable {
       outer = fd;
     }
     int result = UNSHARE.call(state, CLONE_FS);
-    state.orThrow(result, "unshare", "give the bpffs thread a root of its own");
+    state.orThrow(result, "unshare", "unshare the file system root of the bpffs thread");
     result = SETNS.call(state, outer, CLONE_NEWNS);
     state.orThrow(result, "setns", "enter the mount namespace outside of this one");
   }
@@ -238,7 +238,7 @@ public final class BpfFs implements AutoCloseable {
               + facts.owner().getName()
               + " with permissions "
               + PosixFilePermissions.toString(facts.permissions())
-              + ": others could exchange what is pinned there; remove it",
+              + ": other users could replace the objects that are pinned there; remove it",
           null);
     }
   }

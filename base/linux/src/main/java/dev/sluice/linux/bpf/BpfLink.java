@@ -95,7 +95,7 @@ public final class BpfLink implements AutoCloseable {
   public void update(BpfProgram program) {
     Bpf.Call call = Bpf.call();
     call.putInt(0, fd).putInt(4, program.fd());
-    call.bpf(Bpf.LINK_UPDATE, "exchange the program of a BPF link");
+    call.bpf(Bpf.LINK_UPDATE, "replace the program of a BPF link");
   }
 
   /** Takes the program off the device now, even if others hold the link. */

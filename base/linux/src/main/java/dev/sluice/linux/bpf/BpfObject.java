@@ -129,7 +129,7 @@ public final class BpfObject implements AutoCloseable {
         switch (verified ? Errno.EACCES : errno) {
           case Errno.EPERM ->
               "not permitted. Run as root, or with CAP_BPF, CAP_NET_ADMIN and CAP_PERFMON";
-          case Errno.EACCES -> "the kernel's verifier refused a program; its words are in the log";
+          case Errno.EACCES -> "the kernel's verifier refused a program; its output is in the log";
           case Errno.ENOMEM -> "not enough memory for its maps";
           default -> Errno.name(errno) + " (" + Errno.text(errno) + ")";
         };

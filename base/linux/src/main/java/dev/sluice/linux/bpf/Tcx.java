@@ -47,7 +47,7 @@ public record Tcx(int ifindex, boolean egress) {
     call.putInt(0, program.fd()).putInt(4, ifindex).putInt(8, type());
     int result = call.putInt(12, place == Place.FIRST ? BEFORE : 0).bpf(Bpf.LINK_CREATE);
     if (result == -Errno.EINVAL || result == -Errno.EOPNOTSUPP) {
-      throw new UnsupportedKernelException("tcx", "6.6", "clsact does the same");
+      throw new UnsupportedKernelException("tcx", "6.6", "clsact can be used instead");
     }
     if (result < 0) {
       throw Bpf.failure(-result, "attach tcx to the device with index " + ifindex);
@@ -113,7 +113,7 @@ public record Tcx(int ifindex, boolean egress) {
       result = call.bpf(Bpf.PROG_LOAD);
     } while (result == -Errno.EAGAIN); // a signal came
     if (result < 0) {
-      throw Bpf.failure(-result, "load the program that holds a place at tcx");
+      throw Bpf.failure(-result, "load the placeholder program for tcx");
     }
     return BpfProgram.adopt(result);
   }

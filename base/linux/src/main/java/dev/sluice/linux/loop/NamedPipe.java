@@ -68,7 +68,8 @@ public final class NamedPipe implements AutoCloseable {
       throws IOException {
     boolean created = make(path);
     if (!isPipe(path, LinkOption.NOFOLLOW_LINKS)) {
-      throw new IOException(path + " exists and is not a named pipe: remove it, or name another");
+      throw new IOException(
+          path + " exists and is not a named pipe: remove it, or choose another path");
     }
     int fd;
     try {
@@ -90,8 +91,7 @@ public final class NamedPipe implements AutoCloseable {
             path
                 + " exists and belongs to "
                 + Files.getOwner(opened).getName()
-                + ", who may not get what is written there: remove it, or give its owner after"
-                + " the path");
+                + ", who is not allowed to read the notifications: remove it, or write that user's name after the path");
       }
       if (created) {
         Path _ = Files.setPosixFilePermissions(opened, permissions);
@@ -139,7 +139,8 @@ public final class NamedPipe implements AutoCloseable {
    */
   public boolean write(byte[] bytes) throws IOException {
     if (bytes.length > MOST) {
-      throw new IllegalArgumentException(bytes.length + " bytes do not go into a pipe whole");
+      throw new IllegalArgumentException(
+          bytes.length + " bytes are too many for one atomic write to a pipe");
     }
     MemorySegment.copy(bytes, 0, buffer, JAVA_BYTE, 0, bytes.length);
     int n = Fd.write(fd, buffer, bytes.length);

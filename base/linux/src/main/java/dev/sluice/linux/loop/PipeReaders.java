@@ -49,7 +49,7 @@ public final class PipeReaders implements AutoCloseable {
     int watch = FileWatch.watch(fd, pipe, IN_OPEN | IN_CLOSE);
     if (watch < 0) {
       Fd.close(fd);
-      throw new SyscallException("inotify_add_watch", -watch, "see who opens " + pipe);
+      throw new SyscallException("inotify_add_watch", -watch, "watch for readers of " + pipe);
     }
     return new PipeReaders(pipe, fd);
   }

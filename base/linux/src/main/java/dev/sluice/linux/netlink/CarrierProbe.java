@@ -56,7 +56,7 @@ public final class CarrierProbe implements AutoCloseable {
   }
 
   private CarrierProbe() {
-    fd = Sockets.open(AF_INET, Sockets.SOCK_DGRAM, 0, "open a socket to ask for carriers");
+    fd = Sockets.open(AF_INET, Sockets.SOCK_DGRAM, 0, "open a socket to poll the link state");
   }
 
   /** A probe of the calling thread's namespace. */

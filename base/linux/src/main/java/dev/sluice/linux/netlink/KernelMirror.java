@@ -164,7 +164,7 @@ public final class KernelMirror<E, S> {
       try {
         found = reader.get();
       } catch (SyscallException e) {
-        LOG.log(System.Logger.Level.WARNING, "{0}; it is tried again", e.getMessage());
+        LOG.log(System.Logger.Level.WARNING, "{0}; sluice will retry", e.getMessage());
       }
       S result = found;
       here.execute(() -> done(number, result));

@@ -276,7 +276,7 @@ public final class NetlinkSocket implements AutoCloseable {
       }
     }
     throw new SyscallException(
-        "netlink", Errno.EAGAIN, attempt, "the table changed during every one of our readings");
+        "netlink", Errno.EAGAIN, attempt, "the table changed during every attempt to read it");
   }
 
   /** Reads a dump to its end; answers whether the table changed meanwhile. */

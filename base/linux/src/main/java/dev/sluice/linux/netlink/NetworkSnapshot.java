@@ -114,7 +114,7 @@ public final class NetworkSnapshot {
   }
 
   /**
-   * A sentence for an operator: "eth0 is up; its news was lost".
+   * A sentence for an operator: "eth0 is up; the kernel's notification was lost".
    *
    * @param device names an interface by its number
    */
@@ -124,7 +124,9 @@ public final class NetworkSnapshot {
     int others = missed.size() - named.size();
     return String.join(", ", named)
         + (others > 0 ? " and " + others + " changes more" : "")
-        + (missed.size() == 1 ? "; its news was lost" : "; their news were lost");
+        + (missed.size() == 1
+            ? "; the kernel's notification was lost"
+            : "; the kernel's notifications were lost");
   }
 
   private static String words(RouteEvent event, IntFunction<String> device) {
@@ -142,10 +144,12 @@ public final class NetworkSnapshot {
               + device.apply(n.ifindex())
               + (n.usable() ? " has the MAC address " + n.mac() : " does not answer");
       case RouteEvent.NeighbourRemoved(Neighbour n) ->
-          Addresses.text(n.address()) + " is forgotten on " + device.apply(n.ifindex());
+          Addresses.text(n.address())
+              + " was removed from the neighbour table of "
+              + device.apply(n.ifindex());
       case RouteEvent.RouteChanged _, RouteEvent.RouteRemoved _ -> "a route changed";
       case RouteEvent.RuleChanged _, RouteEvent.RuleRemoved _ -> "a rule changed";
-      case RouteEvent.Overrun _ -> "news were lost";
+      case RouteEvent.Overrun _ -> "kernel notifications were lost";
     };
   }
 }

@@ -94,15 +94,15 @@ public final class SourceAddress {
           "bind",
           Errno.EADDRNOTAVAIL,
           "reach " + Addresses.text(to),
-          "this machine has only virtual addresses to ask from, as "
+          "this machine has only virtual addresses to use as the source, such as "
               + taken.cidr()
-              + ": give it one of its own");
+              + ": give the machine a permanent address");
     }
     if ((own == null || (near && !own.covers(to))) && LOGGED.add(choice)) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "{0} is asked from {1}: in {3} network this machine has only the virtual address {2}; if"
-              + " no answer comes, give it one of its own there",
+          "{0} is contacted from the source address {1}: in {3} network this machine has only the virtual address {2}; if"
+              + " no answer comes, give the machine a permanent address in that network",
           Addresses.text(to),
           Addresses.text(own == null ? choice : own.address()),
           taken.cidr(),

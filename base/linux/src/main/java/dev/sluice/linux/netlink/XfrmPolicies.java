@@ -94,7 +94,7 @@ public final class XfrmPolicies implements AutoCloseable {
         return changed;
       }
       if (n < 0 && n != -Errno.EINTR && n != -Errno.ENOBUFS) {
-        Sockets.check(n, "recvfrom", "hear of IPsec policies");
+        Sockets.check(n, "recvfrom", "read changes of IPsec policies");
       }
       changed = true;
     }

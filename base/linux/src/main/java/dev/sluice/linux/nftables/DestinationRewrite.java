@@ -198,7 +198,7 @@ public final class DestinationRewrite implements AutoCloseable {
     NetlinkSocket.Transaction batch = Nftables.begin(socket);
     element(batch, f.swapped(), address.getAddress(), null);
     element(batch, f.vips(), little(swap), address.getAddress());
-    commit(batch, "let checks carry the address " + Addresses.text(address));
+    commit(batch, "set up through_vip checks for the address " + Addresses.text(address));
     swaps.put(address, swap);
     return swap;
   }
@@ -240,7 +240,7 @@ public final class DestinationRewrite implements AutoCloseable {
       out(batch, "out-" + ifindex, f, false);
       in(batch, "in-" + ifindex, f);
     }
-    commit(batch, "let checks through virtual addresses pass " + name);
+    commit(batch, "set up through_vip checks on " + name);
     devices.add(ifindex);
   }
 

@@ -80,7 +80,7 @@ public final class Nftables implements AutoCloseable {
     return new UnsupportedKernelException(
         "nf_tables of family inet (CONFIG_NF_TABLES_INET)",
         "3.14",
-        "packets to addresses of no_accept cannot be dropped, reports of VMACs not be held back");
+        "no_accept cannot drop packets, and the IGMP and MLD reports of VMACs cannot be suppressed");
   }
 
   /** Replaces a table, or creates it. */
@@ -114,7 +114,7 @@ public final class Nftables implements AutoCloseable {
             GETTABLE,
             out -> out.u8(NFPROTO_INET).u8(0).u16(0).attributeString(1, name),
             TABLE_HANDLE,
-            "look at the nftables table inet " + name);
+            "read the nftables table inet " + name);
     return found.isEmpty()
         ? OptionalLong.empty()
         : OptionalLong.of(new BigInteger(1, found.get()).longValue());
@@ -128,7 +128,7 @@ public final class Nftables implements AutoCloseable {
             out ->
                 out.u8(NFPROTO_INET).u8(0).u16(0).attributeString(1, table).attributeString(2, set),
             2,
-            "look at the nftables table inet " + table)
+            "read the nftables table inet " + table)
         .isPresent();
   }
 

@@ -181,7 +181,7 @@ final class PosixSpawn {
     long fd = SYSCALL.call(errno, SYS_PIDFD_OPEN, pid, 0);
     if (fd < 0 && Errno.unknownCall(errno.errno())) {
       throw new UnsupportedKernelException(
-          "pidfd_open", "5.3", "the end of others' processes is seen late");
+          "pidfd_open", "5.3", "the exit of a tracked process is noticed late");
     }
     return (int) errno.orThrow(fd, "pidfd_open", "watch process " + pid);
   }
@@ -233,7 +233,7 @@ final class PosixSpawn {
       MemorySegment info = arena.allocate(SIGINFO_SIZE, 8);
       int options = WEXITED | WNOHANG | (reap ? 0 : WNOWAIT);
       int result = WAITID.call(errno, P_PID, pid, address(info), options);
-      long _ = errno.orThrow(result, "waitid", "hear of process " + pid);
+      long _ = errno.orThrow(result, "waitid", "watch process " + pid);
       if (info.get(JAVA_INT, SI_PID) == 0) {
         return null;
       }

@@ -126,7 +126,7 @@ public final class ProcessEvents implements KernelMirror.News<ProcessEvent>, Aut
     return new UnsupportedKernelException(
         "process connector (CONFIG_PROC_EVENTS, outside containers)",
         "2.6.15",
-        "processes can only be looked for from time to time");
+        "the process list is polled instead");
   }
 
   /**

@@ -231,7 +231,7 @@ final class Spawner {
               + (user == null ? "" : "user " + spec.user())
               + (user == null || group.isEmpty() ? "" : ", ")
               + (group.isEmpty() ? "" : "group " + spec.group())
-              + ": that takes CAP_SETUID and CAP_SETGID, and it must not run as who we are");
+              + ": that requires CAP_SETUID and CAP_SETGID, and sluice does not fall back to its own user");
     }
     if (user == null) {
       return List.of("--regid", Integer.toString(group.orElseThrow()), "--clear-groups");

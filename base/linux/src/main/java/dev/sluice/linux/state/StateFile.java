@@ -298,7 +298,8 @@ public final class StateFile {
         if (text == null) {
           return;
         }
-        throw new IOException("something else is there, which would be lost; name another file");
+        throw new IOException(
+            "the file has other content, which would be overwritten; choose another path");
       }
       LostState.beforeReplacing(path);
       if (text == null) {
@@ -314,7 +315,11 @@ public final class StateFile {
       LostState.replaced(path);
       if (refusal != null) {
         refusal = null;
-        LOG.log(System.Logger.Level.INFO, "{0} holds the {1} again", path, content);
+        LOG.log(
+            System.Logger.Level.INFO,
+            "{0} can be written again, and the {1} are saved",
+            path,
+            content);
       }
     } catch (IOException e) {
       String reason = FileError.reason(e);

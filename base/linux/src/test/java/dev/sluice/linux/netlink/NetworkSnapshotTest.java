@@ -47,9 +47,10 @@ class NetworkSnapshotTest {
         .containsExactly(
             up, link(5, "eth5", true), new RouteEvent.AddressRemoved(address("10.0.0.9")));
     assertThat(NetworkSnapshot.words(missed, NetworkSnapshotTest::device))
-        .isEqualTo("eth2 is up, eth5 is up, 10.0.0.9/24 is gone from eth2; their news were lost");
+        .isEqualTo(
+            "eth2 is up, eth5 is up, 10.0.0.9/24 is gone from eth2; the kernel's notifications were lost");
     assertThat(NetworkSnapshot.words(missed.subList(0, 1), NetworkSnapshotTest::device))
-        .isEqualTo("eth2 is up; its news was lost");
+        .isEqualTo("eth2 is up; the kernel's notification was lost");
   }
 
   @Test

@@ -90,9 +90,9 @@ public record AnnounceReports(
                     Addresses.text(a.address())
                         + " is exported only in "
                         + network
-                        + ", which has no class: its clients stay here until "
+                        + ", an aggregate without a route class: its clients stay here until "
                         + settings.routingDaemon()
-                        + " withdraws that"))
+                        + " withdraws the aggregate"))
         .findFirst()
         .orElse(null);
   }
@@ -189,7 +189,7 @@ public record AnnounceReports(
               + String.join(", ", told.exportedTo())
               + (told.aggregate() == null
                   ? ""
-                  : ", but only in " + told.aggregate() + ", which has no class"));
+                  : ", but only in " + told.aggregate() + ", an aggregate without a route class"));
     }
     return router.troubles().isEmpty()
         ? Diagnosis.of(settings.routingDaemon() + " has not been seen to export it")

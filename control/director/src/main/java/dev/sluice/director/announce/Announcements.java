@@ -288,7 +288,7 @@ public final class Announcements {
     String cause =
         configured.isEmpty()
             ? "nothing is announced any more"
-            : "the configuration no longer has it";
+            : "it was removed from the configuration";
     gone.values().forEach(one -> one.ended(cause, events));
     addresses.keySet().removeAll(gone.keySet());
     all = List.copyOf(next);

@@ -34,7 +34,7 @@ import java.util.Set;
  */
 public final class RefusedDatagrams {
   private static final Pause PAUSE =
-      new Pause("ICMP errors refuse its clients' datagrams", /* unreachable= */ true);
+      new Pause("its clients' datagrams are refused with ICMP errors", /* unreachable= */ true);
 
   /** A quick restart moves no flow. */
   private static final long PERSISTING = 2 * Moment.SECOND;
@@ -167,7 +167,7 @@ public final class RefusedDatagrams {
         watch.untilNanos = now.nanos() + ERROR_WITHIN;
         out.add(new Effect.Recheck(0, silentChecks(server)));
       }
-      case TRIED -> resume(server, watch, "its check has not taken it down", now);
+      case TRIED -> resume(server, watch, "its health check has not marked it down", now);
     }
   }
 

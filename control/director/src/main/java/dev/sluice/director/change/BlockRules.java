@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Which blocks a command may not make, and where those that exist have no effect. */
 public final class BlockRules {
-  private static final String IPVS = "the kernel's IPVS forwards here, and cannot block clients";
+  private static final String IPVS =
+      "this director forwards with the kernel's IPVS, which cannot block clients";
 
   private static final String NO_SERVICE =
       "a block applies only to the clients of a virtual_server, and this director has none";

@@ -125,7 +125,7 @@ final class Confirmations {
       if (changesOf(peer) == null && (summary != null || peer.taking().stage() == Stage.IN_STEP)) {
         String why =
             summary == null || summary.changes() == null
-                ? "its version cannot; upgrade it, and until then make each change there, too"
+                ? "its version of sluice is too old for that; upgrade it, and until then make each change there, too"
                 : "add share_changes to its connection_sync, and reload";
         results.add(result(peer, State.NOT_SHARING, why));
       } else if (isReachable(peer)) {

@@ -101,7 +101,7 @@ public final class KubernetesRole {
     if (!cluster.isCarriedWith(carrier)) {
       return new Diagnosis(
           peer.label() + " serves Kubernetes Services in this instance",
-          "copy its block 'kubernetes', or remove it there, too");
+          "copy its 'kubernetes' block to this director, or remove it there, too");
     }
     // A master stays: the peer may be the one that lags.
     if (addresses.isMastered(carrier) || theirs.digest() == cluster.digest()) {
@@ -109,13 +109,15 @@ public final class KubernetesRole {
     }
     if (!cluster.isConnected()) {
       return new Diagnosis(
-          "it has lost the API server, and " + peer.label() + " has other Kubernetes Services",
+          "it has lost its connection to the API server, and "
+              + peer.label()
+              + " has other Kubernetes Services",
           ProblemCode.KUBERNETES_UNREACHABLE.remedy());
     }
     return cluster.count() == 0 && theirs.connected()
         ? new Diagnosis(
             "it has none of the Kubernetes Services of " + peer.label(),
-            "compare the two blocks 'kubernetes'")
+            "compare the 'kubernetes' blocks of both directors")
         : null;
   }
 

@@ -153,7 +153,7 @@ public final class MaglevTables {
   /** Why no connection may be withheld; null: some may. */
   private @Nullable String hindrance() {
     if (stopping) {
-      return "the daemon stops";
+      return "the daemon is stopping";
     }
     // Nobody knows the table of a director without a peer line, and another site's are others.
     if (!peers.unnamed().isEmpty()) {
@@ -174,8 +174,7 @@ public final class MaglevTables {
     if (sufficient.isEmpty()) {
       out.add(
           new Effect.Note(
-              "connection_sync: where all directors have the same maglev table, new connections"
-                  + " that follow it are not shared"));
+              "connection_sync: where all directors have the same maglev table, new connections that go to the table's server need no sync, and are not shared"));
     }
     if (!next.equals(sufficient)) {
       sufficient = next;

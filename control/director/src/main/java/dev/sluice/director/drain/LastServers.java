@@ -51,7 +51,7 @@ public record LastServers(@Nullable String refusal, @Nullable String warning) {
         selfDrained(ServerSelection.of(plan.pools(), change.service(), change.real()), pools)
             .ifPresent(server ->
                 warnings.add(
-                    "warning: %s has drained itself, which undrain does not end; see 'sluice why real %s'"
+                    "warning: %s has drained itself (by its agent or weight header), and undrain does not override that; see 'sluice why real %s'"
                         .formatted(server, server)));
       }
       if (takesOut(change)) {

@@ -80,7 +80,7 @@ final class WaitAnswers {
   static String notCounted(long idle) {
     return idle
         + (idle == 1 ? " connection is" : " connections are")
-        + " not counted: idle for longer than drain_idle, or ended unseen";
+        + " not counted: idle for longer than drain_idle, or closed without this director seeing it";
   }
 
   private void notePeers(WatchedServer server, boolean sharesChanges) {
@@ -88,7 +88,7 @@ final class WaitAnswers {
       notes.add(
           "this director does not have the address of "
               + names.label(server.id.service())
-              + ", and cannot count another one's connections without connection_sync");
+              + ", and cannot count another director's connections without connection_sync");
     }
     for (PeerUse.Director peer : peers.reporting()) {
       Row row = peer.row(server.id);
@@ -140,7 +140,8 @@ final class WaitAnswers {
     } else if (!peers.isShared()
         || !peers.unreachable().isEmpty()
         || !peers.heard().older().isEmpty()) {
-      notes.add("this director does not serve " + service + ", and cannot ask the one that does");
+      notes.add(
+          "this director does not serve " + service + ", and cannot ask the director that does");
     } else if (peers.reporting().stream().allMatch(peer -> peer.row(server.id) != null)) {
       waitingFor.add("no director serves " + service);
     }

@@ -131,7 +131,7 @@ final class WatchedServer {
       return cannotForward();
     }
     if (silent) {
-      return "is up, but left clients without an answer";
+      return "passes its checks, but has not answered clients";
     }
     String source = state.weightSource() == null ? "" : ": " + state.weightSource();
     return state.weight() > 0 || state.reserve() ? "" : "is up, but has weight 0" + source;

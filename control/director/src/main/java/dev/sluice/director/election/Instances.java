@@ -344,7 +344,7 @@ public final class Instances {
                         ? "and no working backup has taken over"
                         : "and so does not preempt a running master",
                     loader.isOpen() && plane.noteExplains(address)
-                        ? "the warning about the plane says why"
+                        ? "see the warning about the forwarding plane"
                         : holds.unforwarded().get(address));
         all.add(
             ProblemCode.CANNOT_FORWARD

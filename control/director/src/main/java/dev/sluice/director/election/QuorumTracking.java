@@ -240,7 +240,9 @@ public final class QuorumTracking {
     String state =
         gap == null
             ? " has had its quorum back for less than " + HOLD_NANOS / Moment.SECOND + " s"
-            : gap.lost() ? " has lost its quorum here" : " has not proven its quorum here yet";
+            : gap.lost()
+                ? " has lost its quorum here"
+                : " has its quorum here only with servers that await their first check";
     return "track_quorum: " + catalog.names().label(service) + state;
   }
 

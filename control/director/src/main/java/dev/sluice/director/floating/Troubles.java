@@ -40,7 +40,7 @@ final class Troubles {
 
   static Map<Kind, Diagnosis> of(AddressLoop loop, long now) {
     Map<Kind, Diagnosis> all = new EnumMap<>(Kind.class);
-    failure(loop, ProviderCall.READ, "cannot ask who holds it")
+    failure(loop, ProviderCall.READ, "cannot ask the provider which machine holds it")
         .ifPresent(text -> all.put(Kind.READ, text));
     failure(loop, ProviderCall.TAKE, "cannot take it").ifPresent(text -> all.put(Kind.TAKE, text));
     if (all.isEmpty()) {
@@ -52,7 +52,8 @@ final class Troubles {
       all.put(
           Kind.TAKE,
           new Diagnosis(
-              "could not take it as MASTER, and gave way: " + failed.message(), remedy(failed)));
+              "could not take it as MASTER, and released the VIPs: " + failed.message(),
+              remedy(failed)));
     }
     long since = loop.unconfirmedSince();
     long seconds = since == Moment.NEVER ? 0 : (now - since) / Moment.SECOND;

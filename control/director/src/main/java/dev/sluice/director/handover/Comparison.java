@@ -74,7 +74,7 @@ record Comparison(List<Difference> differences, Set<Kind> gains) {
     }
     if (to.election().routers().stream()
         .anyMatch(router -> Masters.isLowered(router, from.election().routers()))) {
-      all.add(new Difference(Kind.LOWERED, "a tracker has lowered " + to.name()));
+      all.add(new Difference(Kind.LOWERED, "a tracker has lowered the priority of " + to.name()));
     }
     return new Comparison(all, gains);
   }

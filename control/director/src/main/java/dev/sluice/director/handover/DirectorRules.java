@@ -28,8 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DirectorRules {
   private static final String FULL_NAT =
-      "connections with full NAT that began here end when this director stops, as their servers"
-          + " answer to it: 'ss -tn' on the servers shows those that are left";
+      "connections with full NAT that began here end when this director stops, because their servers reply to its address: 'ss -tn' on the servers shows those that are left";
 
   private final Situation now;
   private final Inquiry inquiry;
@@ -166,7 +165,7 @@ final class DirectorRules {
         .findFirst()
         .map(peer ->
             Addresses.text(peer.address())
-                + " does not know all connections from here: 'sluice get peers' says why"
+                + " has not received all connections from this director: 'sluice get peers' says why"
                 + SiteMove.FORCE)
         .orElse(null);
   }

@@ -49,7 +49,8 @@ public final class FloatingRules {
   }
 
   private void holdBack(List<String> names, Map<String, String> reasons) {
-    String why = stop.isRequested() ? "this daemon stops" : now.floating().of(names).obstacle();
+    String why =
+        stop.isRequested() ? "this daemon is stopping" : now.floating().of(names).obstacle();
     if (why != null) {
       names.forEach(name -> reasons.put(name, why));
     }

@@ -41,8 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder order) {
   private static final String FULL_NAT =
-      "connections break that move to a site which reaches their server by full NAT only; those"
-          + " that began with full NAT end when their director stops, as their servers answer to it:"
+      "a connection breaks if it moves to a site that reaches its server only by full NAT; a connection that began with full NAT ends when its director stops, because the server replies to that director's address:"
           + " 'ss -tn' on the servers shows those that are left";
 
   private static final Difference NO_HEALTHY_SITE =
@@ -50,7 +49,7 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
 
   Verdict judge() {
     if (!Site.isName(site)) {
-      return refused("that is not a name of a site: 'sluice status' has those that are known");
+      return refused("that is not a site name: 'sluice status' lists the known sites");
     }
     return order.back() ? comeBack() : leave();
   }

@@ -67,7 +67,7 @@ sealed interface SuccessorChoice {
       String shortfall = peer.giving().shortfall();
       String lack =
           shortfall == null
-              ? "does not know all connections yet"
+              ? "has not received all connections yet"
               : shortfall + "; 'sluice status' says what to do" + SiteMove.FORCE;
       boolean ready = peer.giving().stage() == Stage.IN_STEP;
       return new Candidate(peer, name, ready ? null : lack, !ready, priority);
@@ -219,7 +219,7 @@ sealed interface SuccessorChoice {
                 + wanted.name()
                 + " but "
                 + other.name()
-                + " might take over: VRRP goes by priority, which is "
+                + " might take over: VRRP elects by priority, which is "
                 + wanted.priority()
                 + " against "
                 + other.priority()

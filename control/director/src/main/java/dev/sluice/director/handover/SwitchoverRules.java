@@ -36,7 +36,7 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
       return refused(group, notHere);
     }
     if (order.force() && order.to() != null) {
-      return refused(group, "with --force the successor cannot be chosen: omit --to");
+      return refused(group, "with --force the new master cannot be chosen: omit --to");
     }
     String staying = StayingAddresses.of(List.of(group), now);
     return switch (SuccessorChoice.forOrder(
@@ -73,7 +73,7 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
       if (one.state() != VrrpState.MASTER) {
         String state = one.name() + " is " + one.state() + " here, not MASTER";
         if (one.standsBackSince() != null) {
-          return state + ": it is already on standby, which --back ends";
+          return state + ": it is already on standby; use --back to end that";
         }
         InetAddress master = one.master();
         return master == null ? state : state + ": ask " + Addresses.text(master) + ", which is";

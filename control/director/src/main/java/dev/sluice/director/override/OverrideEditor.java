@@ -107,14 +107,15 @@ public final class OverrideEditor {
     }
     switch (c.operation()) {
       case SET -> {
-        int weight = weight(c.weight(), "set: which weight?");
+        int weight = weight(c.weight(), "set: the weight is missing");
         each(c, o -> edited(o, weight, o.admin(), o.deadline(), o.then()));
       }
       case DRAIN -> {
         Long seconds = c.deadlineSeconds();
         Then then = c.then() == null ? Then.KEEP : c.then();
         if (seconds != null && seconds <= 0) {
-          throw new IllegalArgumentException("a deadline is one second or more, not " + seconds);
+          throw new IllegalArgumentException(
+              "a deadline must be at least one second, not " + seconds);
         }
         String deadline = seconds == null ? null : now.plusSeconds(seconds).toString();
         administer(
@@ -139,7 +140,7 @@ public final class OverrideEditor {
       throw new IllegalArgumentException(question);
     }
     if (weight < 0) {
-      throw new IllegalArgumentException("a weight is 0 or more, not " + weight);
+      throw new IllegalArgumentException("a weight must be 0 or more, not " + weight);
     }
     return weight;
   }

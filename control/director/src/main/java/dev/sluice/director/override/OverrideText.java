@@ -82,8 +82,8 @@ public final class OverrideText {
     if (reports && (before.replacedWeight() == null) != (after.replacedWeight() == null)) {
       parts.add(
           after.replacedWeight() == null
-              ? "has the weight that it reports again"
-              : "has weight " + after.weight() + ", whatever it reports");
+              ? "uses its self-reported weight again"
+              : "has weight " + after.weight() + ", overriding its self-reported weight");
     } else if (before.weight() != after.weight()) {
       parts.add("has weight " + after.weight() + " instead of " + before.weight());
     }

@@ -166,7 +166,7 @@ public final class OverrideValues {
           + label(change.item(), names)
           + " ("
           + change.author()
-          + "), set aside for --keep,";
+          + "), cancelled because of --keep,";
     }
     String value = change.value();
     String what =
@@ -185,7 +185,7 @@ public final class OverrideValues {
 
   /** Why a change is not active, for its tombstone. */
   public static String whySetAside(SharedChange change, NameLookup names) {
-    return "the order to take out %s (%s) was set aside: together with a change on another director, it would leave fewer servers than --keep promised"
+    return "the command to take out %s (%s) was cancelled: together with a change on another director, it would leave fewer servers than --keep promised"
         .formatted(label(change.item(), names), change.author());
   }
 

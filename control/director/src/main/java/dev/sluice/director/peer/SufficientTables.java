@@ -100,15 +100,15 @@ public record SufficientTables(Set<InetAddress> addresses) {
       return null;
     }
     if (everywhere(ours, List.of()).isEmpty()) {
-      return "the settings of this director need that";
+      return "the settings of this director require connection sync";
     }
     for (Peer peer : peers) {
       String name = Addresses.text(peer.address());
       if (peer.summary() == null) {
-        return name + " is away";
+        return name + " is not connected";
       }
       if (everywhere(ours, List.of(peer)).isEmpty()) {
-        return name + " has another maglev table, or settings that need them";
+        return name + " has another maglev table, or settings that require connection sync";
       }
     }
     return "the directors have different maglev tables";

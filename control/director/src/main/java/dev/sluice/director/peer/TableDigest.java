@@ -85,8 +85,9 @@ public record TableDigest(VirtualServer.Key key, Table told, List<RealKey> serve
    * @param theirs null: it has no such service with maglev
    */
   @Nullable Diagnosis difference(@Nullable Table theirs, NameLookup names) {
-    String files = "compare the files of both, and the changes that 'sluice status' lists";
-    String reals = "compare 'sluice get reals' of both";
+    String files =
+        "compare the configuration files of both directors, and the changes that 'sluice status' lists";
+    String reals = "compare 'sluice get reals' on both directors";
     if (theirs == null) {
       return new Diagnosis("it has no such service with lb_algo maglev", files);
     }
@@ -107,13 +108,13 @@ public record TableDigest(VirtualServer.Key key, Table told, List<RealKey> serve
         boolean here = surplus == hash(server);
         return new Diagnosis(
             names.label(key, server)
-                + " takes clients "
+                + " gets clients "
                 + (here ? "here and not there" : "there and not here"),
-            (here ? "see why there, by" : "see why by") + " 'sluice why real " + server + "'");
+            (here ? "on that director, run" : "run") + " 'sluice why real " + server + "'");
       }
     }
     return new Diagnosis(
-        "other servers take clients: %d here, %d there".formatted(told.count(), theirs.count()),
+        "different servers get clients: %d here, %d there".formatted(told.count(), theirs.count()),
         reals);
   }
 }

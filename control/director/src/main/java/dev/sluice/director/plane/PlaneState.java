@@ -236,7 +236,7 @@ public final class PlaneState {
       return unattached;
     }
     if (!took(service)) {
-      return "the plane does not have " + service;
+      return "the forwarding plane has not loaded the service " + service;
     }
     Diagnosis obstacle = obstacle(service);
     if (obstacle != null) {

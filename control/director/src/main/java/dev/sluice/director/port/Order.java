@@ -30,7 +30,7 @@ public sealed interface Order {
   /** The order names nothing that exists, or the daemon stops. */
   record Failed(Failure failure) implements Outcome {
     /** Of any order while the daemon stops. */
-    public static final Failed STOPS = new Failed(new Failure("the daemon stops"));
+    public static final Failed STOPS = new Failed(new Failure("the daemon is stopping"));
   }
 
   /** Whether its answer waits until the other directors have the clients. */

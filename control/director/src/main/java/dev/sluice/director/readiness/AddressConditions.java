@@ -107,9 +107,9 @@ public final class AddressConditions {
       return new Condition(
           "table",
           out.size() == services.size() ? Effect.FAILS : Effect.WEAKENS,
-          "the plane does not have "
+          "the forwarding plane has not loaded the service "
               + some(out, names::label)
-              + "; 'sluice status' has the reason in a warning of its own");
+              + "; 'sluice status' shows the reason in a separate warning");
     }
     return refusal.isEmpty()
         ? new Condition(
@@ -142,11 +142,12 @@ public final class AddressConditions {
       return new Condition(
           "quorum",
           Effect.HOLDS,
-          services.isEmpty() ? "no service" : "every service has it" + instead);
+          services.isEmpty() ? "no service" : "every service has its quorum" + instead);
     }
     String fact = "no quorum in " + some(without, names::label);
     if (holds) {
-      return new Condition("quorum", Effect.HOLDS, fact + ", and another service has it" + instead);
+      return new Condition(
+          "quorum", Effect.HOLDS, fact + ", but another service has its quorum" + instead);
     }
     String remedy = Remedies.whyService(without.getFirst());
     if (services.stream().anyMatch(s -> s.serves && s.proven)) {

@@ -176,7 +176,7 @@ public final class Readiness {
       addWait(all, Hold.SITE_ORDERS, "the peers have not reported yet whether the site is drained");
     }
     all.add(new Held(Hold.CONNECTIONS, connections()));
-    addWait(all, Hold.CHANGES, "the runtime overrides of the peers are awaited");
+    addWait(all, Hold.CHANGES, "waiting for the peers' runtime overrides");
     addWait(all, Hold.RECHECK, "servers that are down are being checked again");
     String drain = drains.reason();
     if (drain != null) {
@@ -207,7 +207,7 @@ public final class Readiness {
   private Condition connections() {
     if (waits.active().contains(Hold.CONNECTIONS)) {
       return new Condition(
-          "connections", Effect.WAITS, "waiting for those of the peers, at most for sync_wait");
+          "connections", Effect.WAITS, "waiting for the peers' connections, at most for sync_wait");
     }
     String text;
     if (peers.configured() == null) {

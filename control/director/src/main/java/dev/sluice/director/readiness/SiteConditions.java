@@ -28,7 +28,7 @@ public final class SiteConditions {
     }
     String fact = below(site, names.label(below.getFirst().getKey()), below.getFirst().getValue());
     return !ofAll && below.size() < services.size()
-        ? new Condition("site", Effect.HOLDS, fact + ", and has it in another service")
+        ? new Condition("site", Effect.HOLDS, fact + ", but has its quorum in another service")
         : new Condition(
             "site", Effect.WEAKENS, fact, Remedies.whyService(below.getFirst().getKey()));
   }

@@ -32,7 +32,7 @@ public final class AddressHealth {
                 case QUORUM -> "no quorum in " + names.label(key);
                 case FIRST_CHECK ->
                     "no server of " + names.label(key) + " has passed its checks yet";
-                default -> "the plane does not have " + names.label(key);
+                default -> "the forwarding plane has not loaded the service " + names.label(key);
               })
           .orElse(null);
     }

@@ -125,7 +125,7 @@ public record Sites(
       return List.of(
           ProblemCode.ALL_SITES_DRAINED.of(
               Subject.DIRECTOR,
-              "every site is drained (%s): name servers find none healthy, and routers none to prefer"
+              "every site is drained (%s): name servers find no healthy site, and routers have no site to prefer"
                   .formatted(String.join(", ", drained))));
     }
     return List.of(

@@ -153,6 +153,6 @@ class MergedOrdersTest {
     assertThat(a.last(Effect.ChangeAnswered.class).answer().peers())
         .map(PeerResult::state)
         .containsExactly(PeerResult.State.APPLIED);
-    assertThat(b.last(Effect.ChangeAnswered.class).answer().refused()).contains("set aside");
+    assertThat(b.last(Effect.ChangeAnswered.class).answer().refused()).contains("cancelled");
   }
 }

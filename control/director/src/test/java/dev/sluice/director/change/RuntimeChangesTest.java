@@ -85,6 +85,6 @@ class RuntimeChangesTest {
   @Test
   void aDaemonThatStopsRefuses() {
     director.give(new Input.Stopping());
-    assertThat(director.change(FIRST).refused()).isEqualTo("the daemon stops");
+    assertThat(director.change(FIRST).refused()).isEqualTo("the daemon is stopping");
   }
 }

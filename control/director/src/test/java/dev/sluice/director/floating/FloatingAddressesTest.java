@@ -238,7 +238,7 @@ class FloatingAddressesTest {
     run(2);
     assertThat(holder).isEqualTo("lb1");
     assertThat(callsDuring(100)).doesNotContain(TAKE);
-    assertThat(trouble()).contains("cannot ask who holds it");
+    assertThat(trouble()).contains("cannot ask the provider which machine holds it");
     refusals.clear();
     run(5);
     assertThat(trouble()).isEmpty();

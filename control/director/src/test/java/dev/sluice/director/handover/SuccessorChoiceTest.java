@@ -61,7 +61,7 @@ class SuccessorChoiceTest {
     assertThat(choose(null, one, other)).isEqualTo(new Successor(one, List.of(one, other)));
     refused(
         choose(null, one, peer(3, State.BACKUP, 100, Stage.SNAPSHOT)),
-        "(192.0.2.3) does not know all connections");
+        "(192.0.2.3) has not received all connections");
   }
 
   @Test
@@ -77,7 +77,8 @@ class SuccessorChoiceTest {
             null, peer(2, Stage.IN_STEP, new DirectorSummary("lb2", false, false, List.of(other)))),
         "has no vrrp_instance with virtual_router_id 51 and 192.0.2.100");
     assertThat(choose(null, peer(2, State.BACKUP, 100, Stage.SNAPSHOT)))
-        .isEqualTo(new Refusal("lb2.example (192.0.2.2) does not know all connections yet", true));
+        .isEqualTo(
+            new Refusal("lb2.example (192.0.2.2) has not received all connections yet", true));
   }
 
   @Test
@@ -105,7 +106,7 @@ class SuccessorChoiceTest {
             null,
             peer(2, State.BACKUP, 100, Stage.IN_STEP),
             peer(3, State.BACKUP, 120, Stage.SNAPSHOT)),
-        "lb3.example (192.0.2.3) does not know");
+        "lb3.example (192.0.2.3) has not received");
   }
 
   @Test

@@ -79,9 +79,8 @@ class TableAgreementTest {
   @Test
   void eachCauseIsNamed() {
     TableDigest less = digest(THREE, reals(1, 1));
-    assertThat(difference(WHOLE, less.told())).contains("192.0.2.23:80 takes clients here and not");
-    assertThat(difference(less, WHOLE.told()))
-        .contains("192.0.2.23:80 takes clients there and not");
+    assertThat(difference(WHOLE, less.told())).contains("192.0.2.23:80 gets clients here and not");
+    assertThat(difference(less, WHOLE.told())).contains("192.0.2.23:80 gets clients there and not");
     assertThat(difference(WHOLE, digest(THREE, reals(1)).told())).contains(": 3 here, 1 there");
     assertThat(difference(WHOLE, digest(THREE, reals(1, 1, 2)).told())).contains("other weights");
     assertThat(difference(WHOLE, digest(reals(1, 1), reals(1, 1)).told())).contains("configured");
@@ -147,7 +146,7 @@ class TableAgreementTest {
     var apart = new SyncSnapshot.Way(SyncSnapshot.Stage.APART, "", 0, null);
     var away = new SyncSnapshot.Peer(PEER, true, apart, apart, 0, 0, null);
     assertThat(SufficientTables.hindrance(ours, List.of(away)))
-        .isEqualTo(PEER.getHostAddress() + " is away");
+        .isEqualTo(PEER.getHostAddress() + " is not connected");
     assertThat(SufficientTables.hindrance(List.of(), List.of(away))).contains("this director");
   }
 

@@ -104,8 +104,7 @@ class PlaneStateTest {
         .extracting(Problem::summary)
         .containsExactly(
             "plane: " + director.view().planeNote(),
-            "web cannot forward 192.0.2.10, and so does not preempt a running master: the"
-                + " warning about the plane says why");
+            "web cannot forward 192.0.2.10, and so does not preempt a running master: see the warning about the forwarding plane");
 
     director.interfaces = List.of(TestDirector.attached("eth0"));
     director.pass(1_000);

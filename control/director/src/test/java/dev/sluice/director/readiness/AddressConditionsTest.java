@@ -113,6 +113,6 @@ class AddressConditionsTest {
     assertThat(AddressConditions.quorum(List.of(quorate), false, names).text())
         .contains("fail_open");
     assertThat(AddressConditions.quorum(List.of(GOOD), false, names).text())
-        .isEqualTo("every service has it");
+        .isEqualTo("every service has its quorum");
   }
 }

@@ -66,7 +66,7 @@ final class IncomingConnections {
         connect();
       }
       case SYN_ACK -> connect();
-      case MESSAGE -> fail("it went silent");
+      case MESSAGE -> fail("it stopped responding");
       case PLANE -> pollPlane();
       case DIRECTOR, NOTHING -> {}
     }

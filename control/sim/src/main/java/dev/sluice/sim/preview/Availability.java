@@ -130,7 +130,7 @@ final class Availability {
             .toList();
     String name = run.fabric.servers().get(server);
     if (written.isEmpty()) {
-      return "does not reach the sorry server " + name + ", which nothing checks";
+      return "does not reach the sorry server " + name + ", which has no health check";
     }
     return written.stream().anyMatch(r -> r.healthChecks().isEmpty() && r.bfdChecks().isEmpty())
         ? "does not reach " + name + ", which has no check"

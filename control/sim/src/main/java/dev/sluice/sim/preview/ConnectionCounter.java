@@ -111,7 +111,7 @@ final class ConnectionCounter implements Watcher {
       return to + " lost them when it restarted";
     }
     return to.setup().configuration().connectionSync() == null
-        ? to + " does not know them: it has no connection_sync"
+        ? to + " does not have them: it has no connection_sync"
         : to + " has not received them from " + before;
   }
 

@@ -87,7 +87,7 @@ final class RouterTroubles {
               "",
               daemon
                   + " has no BGP session and runs no OSPF, so no address is known to be exported",
-              "add either, as " + print + " shows",
+              "configure BGP or OSPF, as " + print + " shows",
               daemon + " has a BGP session, or runs OSPF"));
     }
     for (Session session : sessions) {
@@ -108,9 +108,9 @@ final class RouterTroubles {
                   + String.join(", ", more > 0 ? refused.subList(0, NAMED) : refused)
                   + (more > 0 ? " and " + more + " more" : "")
                   + " to no router",
-              "give it what "
+              "add the configuration that "
                   + print
-                  + " prints, and a session of that address family whose filter lets it out"
+                  + " prints, and a session of that address family whose export filter accepts the address"
                   + (daemon == RoutingDaemon.FRR
                       ? "; take the address off lo and other devices, whose route FRR prefers"
                       : ""),

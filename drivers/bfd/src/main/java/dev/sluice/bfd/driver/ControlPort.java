@@ -69,7 +69,7 @@ final class ControlPort implements AutoCloseable {
         return new ControlPort(key, socket);
       }
       if (result != -Errno.EADDRINUSE) {
-        throw new SyscallException("bind", -result, "hear BFD on UDP port " + key.number());
+        throw new SyscallException("bind", -result, "listen for BFD on UDP port " + key.number());
       }
       socket.close();
       return null;

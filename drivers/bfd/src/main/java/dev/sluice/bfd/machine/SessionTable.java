@@ -57,7 +57,7 @@ public final class SessionTable<S extends ManagedSession> {
       } else if (kept.contains(present)) {
         listener.on(
             new BfdEvent.Warning(
-                "BFD session %s is left out: %s is between the same ends"
+                "BFD session %s is ignored: %s has the same endpoints"
                     .formatted(settings.name(), present.party().name())));
         continue;
       } else {

@@ -58,7 +58,7 @@ public final class DnsExchange implements Exchange {
       return new AnswerVerdict(false, "not a DNS message: " + e.getMessage());
     }
     if (!answer.getHeader().getFlag(Flags.QR)) {
-      return new AnswerVerdict(false, "the answer is a question");
+      return new AnswerVerdict(false, "the server sent a query instead of a response");
     }
     Record asked = answer.getQuestion();
     if (asked != null && !Objects.equals(asked, question)) {

@@ -67,7 +67,7 @@ public final class UdpExchange implements Exchange {
           false,
           "reply " + EchoedSecrets.hide(secret, got + more) + ", expected " + wanted.pattern());
     }
-    return new AnswerVerdict(true, "reply of " + length + " bytes fits");
+    return new AnswerVerdict(true, "reply of " + length + " bytes matches");
   }
 
   @Override

@@ -43,7 +43,7 @@ public final class BodyMatch implements BodyJudge {
       case Pcre2.Result.TooCostly _ ->
           new AnswerVerdict(
               false,
-              "the pattern '%s' takes too long over an answer of %d bytes: make it simpler"
+              "the pattern '%s' takes too long on an answer of %d bytes: make it simpler"
                   .formatted(regex.pattern(), body.length()));
       case Pcre2.Result.Unusable(String reason) ->
           new AnswerVerdict(

@@ -138,8 +138,9 @@ public final class HttpResponse {
   /** Called when the peer has closed the connection: the rest is missing. */
   public void endOfStream() {
     switch (at) {
-      case STATUS -> bad(sawBytes ? "the answer ended in its head" : "closed without an answer");
-      case HEADERS -> bad("the answer ended in its head");
+      case STATUS ->
+          bad(sawBytes ? "the answer ended inside its headers" : "closed without an answer");
+      case HEADERS -> bad("the answer ended inside its headers");
       // keepalived judges the part that it has; a short body shows in the evidence and in the
       // digest.
       case LENGTH, CLOSE -> done();
@@ -267,7 +268,7 @@ public final class HttpResponse {
       framed.update(b);
     }
     if (!chunkedBody() && ++headLength > MAX_HEAD) {
-      bad("the head is longer than " + MAX_HEAD + " bytes");
+      bad("the headers are longer than " + MAX_HEAD + " bytes");
       return;
     }
     if (b != '\n') {

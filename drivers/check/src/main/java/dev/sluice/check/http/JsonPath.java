@@ -102,7 +102,7 @@ final class JsonPath {
         int end = (int) parser.currentLocation().getCharOffset();
         String rest = json.substring(Math.min(end, json.length())).stripLeading();
         if (!rest.isEmpty()) {
-          throw new NotJson("something behind the value", json.length() - rest.length());
+          throw new NotJson("text after the value", json.length() - rest.length());
         }
         return value;
       } catch (UnexpectedEndOfInputException _) {

@@ -52,6 +52,6 @@ final class KeptBody {
 
   /** The size, in words. */
   String size() {
-    return length + " bytes" + (cut ? " (the first of more)" : "");
+    return length + " bytes" + (cut ? " (the rest was not kept)" : "");
   }
 }

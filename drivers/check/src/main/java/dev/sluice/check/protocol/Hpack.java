@@ -181,7 +181,7 @@ final class Hpack {
 
   private static Header known(int index) throws BadBlock {
     if (index < 1 || index > STATIC.length) {
-      throw new BadBlock("refers to header " + index + " of a table that it was told not to have");
+      throw new BadBlock("refers to header " + index + " of the dynamic table, which is disabled");
     }
     return STATIC[index - 1];
   }

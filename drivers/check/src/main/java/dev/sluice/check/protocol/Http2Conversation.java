@@ -92,7 +92,7 @@ abstract class Http2Conversation extends BufferedConversation {
     int length = ((all.get(at) & 0xff) << 16) | (all.getShort(at + 1) & 0xffff);
     int type = all.get(at + 3) & 0xff;
     if (!answers && type != SETTINGS) {
-      fail(http1(all) ? "answers in HTTP/1, not in HTTP/2" : "not an answer of HTTP/2");
+      fail(http1(all) ? "answers in HTTP/1, not in HTTP/2" : "not an HTTP/2 answer");
       return;
     }
     if (length > MAX_FRAME) {
@@ -132,7 +132,7 @@ abstract class Http2Conversation extends BufferedConversation {
           fail("the server resets the request: " + error(error));
         }
       }
-      case PUSH_PROMISE -> fail("the server pushes, which it was told not to");
+      case PUSH_PROMISE -> fail("the server uses server push, which is disabled");
       case HEADERS, CONTINUATION -> {
         if (stream == 1) {
           block(type, flags, payload);
@@ -181,7 +181,7 @@ abstract class Http2Conversation extends BufferedConversation {
     if (stream <= 1
         && (payload.remaining() != 4
             || !request.opened(stream == 0, payload.getInt() & 0x7fffffff))) {
-      fail("the server opens its window by what cannot be");
+      fail("the server sent an invalid WINDOW_UPDATE");
     }
   }
 

@@ -109,7 +109,7 @@ public final class MysqlConversation extends BufferedConversation {
             | ((all.get(from + 2) & 0xff) << 16);
     int sequence = all.get(from + 3) & 0xff;
     if (length == 0 || length > MAX_ANSWER) {
-      fail("not a packet of MySQL");
+      fail("not a MySQL packet");
       return;
     }
     if (all.remaining() < 4 + length) {
@@ -131,7 +131,7 @@ public final class MysqlConversation extends BufferedConversation {
 
   private void greeting(int protocol, ByteBuffer body, int sequence) {
     if (protocol != 10) {
-      fail("not a greeting of MySQL");
+      fail("not a MySQL greeting");
       return;
     }
     version = shown(text(body));
@@ -194,7 +194,14 @@ public final class MysqlConversation extends BufferedConversation {
               ? "; CREATE USER " + user + ", or it will lock this machine out"
               : "";
       pass(
-          what + " serves; refuses the user " + user + ": " + code + " " + shown(message) + remedy);
+          what
+              + " is up, but refuses the user "
+              + user
+              + ": "
+              + code
+              + " "
+              + shown(message)
+              + remedy);
     } else {
       fail("MySQL says " + code + " " + shown(message));
     }

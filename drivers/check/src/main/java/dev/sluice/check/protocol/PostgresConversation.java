@@ -69,7 +69,7 @@ public final class PostgresConversation extends BufferedConversation {
     char type = (char) (all.get(all.position()) & 0xff);
     int length = all.getInt(all.position() + 1);
     if (length < 4 || length > MAX_ANSWER || "RESKZNv".indexOf(type) < 0) {
-      fail("not an answer of PostgreSQL");
+      fail("not a PostgreSQL answer");
       return;
     }
     if (all.remaining() < 1 + length) {
@@ -104,7 +104,7 @@ public final class PostgresConversation extends BufferedConversation {
     }
     String text = shown(code + " " + message);
     if (guest && !unable(code, message)) {
-      pass("serves; refuses the user " + user + ": " + text);
+      pass("is up, but refuses the user " + user + ": " + text);
     } else {
       fail("PostgreSQL says " + text);
     }

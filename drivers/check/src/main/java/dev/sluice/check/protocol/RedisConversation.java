@@ -59,7 +59,7 @@ public final class RedisConversation extends BufferedConversation {
     } else if (line.startsWith("-")) {
       fail("Redis says '" + quoted(line.substring(1)) + "'");
     } else {
-      fail("not an answer of Redis: '" + quoted(line) + "'");
+      fail("not a Redis answer: '" + quoted(line) + "'");
     }
   }
 

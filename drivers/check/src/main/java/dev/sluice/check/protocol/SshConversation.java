@@ -32,9 +32,12 @@ public final class SshConversation extends BufferedConversation {
         fail("'" + shown(line) + "' is not version 2 of SSH");
       }
     } else if (line.equals(NOT_NOW)) {
-      pass("OpenSSH lives, and says '" + NOT_NOW + "' to this machine: PerSourcePenaltyExemptList");
+      pass(
+          "OpenSSH is up, but says '"
+              + NOT_NOW
+              + "' to this machine: add it to PerSourcePenaltyExemptList");
     } else if (line.equals(CROWDED)) {
-      pass("OpenSSH lives, and has as many clients who log in as MaxStartups allows");
+      pass("OpenSSH is up, but has reached its MaxStartups limit");
     }
   }
 

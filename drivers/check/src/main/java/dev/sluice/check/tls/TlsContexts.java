@@ -82,7 +82,7 @@ public final class TlsContexts {
       try {
         trust = new TrustForName(authorities(authorities));
       } catch (PemException | GeneralSecurityException | IOException e) {
-        complain(e, last, "no server's certificate is taken for valid");
+        complain(e, last, "no server certificate is trusted");
         if (last != null) {
           return last;
         }
@@ -96,7 +96,7 @@ public final class TlsContexts {
     try {
       return create(new Ours(Identity.read(from)), trust);
     } catch (PemException e) {
-      complain(e, last, "SSL_GET shows no certificate");
+      complain(e, last, "SSL_GET sends no client certificate");
       return last == null ? create(null, trust) : last;
     }
   }
@@ -104,7 +104,7 @@ public final class TlsContexts {
   private static void complain(Exception why, @Nullable SSLContext last, String otherwise) {
     LOG.log(
         System.Logger.Level.ERROR,
-        "{0}: {1}; fix the file or the block SSL, and reload",
+        "{0}: {1}; fix the file or the SSL block, and reload",
         why.getMessage(),
         last == null ? otherwise : "the previous contents stay in use");
   }
@@ -142,7 +142,7 @@ public final class TlsContexts {
       return context;
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException(
-          "this JDK has no TLS: SSL_GET cannot run; use a JDK with the module java.base whole", e);
+          "this JDK has no TLS: SSL_GET cannot run; use a JDK with a complete java.base module", e);
     }
   }
 

@@ -67,7 +67,7 @@ class BodyMatchTest {
     assertThat(verdict.passed()).isFalse();
     assertThat(verdict.evidence())
         .isEqualTo(
-            "the pattern '(x+x+)+[yz]' takes too long over an answer of 5000 bytes: make it simpler");
+            "the pattern '(x+x+)+[yz]' takes too long on an answer of 5000 bytes: make it simpler");
     assertThat(match(regex("(a|b)*c", 0, Integer.MAX_VALUE), "ab".repeat(100_000)).passed())
         .isFalse();
   }
@@ -77,7 +77,7 @@ class BodyMatchTest {
     String body = "x".repeat(BodyMatch.MAX_BODY) + "needle";
     AnswerVerdict verdict = match(regex("needle", 0, Integer.MAX_VALUE), body);
     assertThat(verdict.evidence())
-        .isEqualTo("the pattern 'needle' is not found in 262144 bytes (the first of more)");
+        .isEqualTo("the pattern 'needle' is not found in 262144 bytes (the rest was not kept)");
   }
 
   @Test

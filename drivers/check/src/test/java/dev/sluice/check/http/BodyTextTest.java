@@ -33,7 +33,7 @@ class BodyTextTest {
           $.s                   | äß   | {"s":"\\u00e4\\u00df"}                  | true  | $.s is 'äß'
           $.x                   | 1    | {"x":1                                  | false | the body is not JSON: it ends at character 6
           $.x                   | 1    | <html>                                  | false | the body is not JSON: no value at character 0
-          $.x                   | 1    | {"x":1} ok                              | false | the body is not JSON: something behind the value at character 8
+          $.x                   | 1    | {"x":1} ok                              | false | the body is not JSON: text after the value at character 8
           $.x                   | 1    | {"x":2,"x":1,"path":"C:\\dir","n":007}  | true  | $.x is '1'
           $.x                   | 1.50 | {"x":1.50}                              | true  | $.x is '1.50'
           $.x                   | null | {"x":null}                              | true  | $.x is 'null'

@@ -82,10 +82,10 @@ class HttpResponseTest {
       textBlock =
           """
           ''                                                | closed without an answer
-          HTT                                               | the answer ended in its head
-          HTTP/1.1 200 OK~Server: x                         | the answer ended in its head
+          HTT                                               | the answer ended inside its headers
+          HTTP/1.1 200 OK~Server: x                         | the answer ended inside its headers
           SSH-2.0-OpenSSH_9.2~                              | not an HTTP answer
-          HTTP/1.1 abc                                      | the answer ended in its head
+          HTTP/1.1 abc                                      | the answer ended inside its headers
           HTTP/1.1 abc~                                     | no status code in the answer
           HTTP/1.1 2000 OK~                                 | no status code in the answer
           HTTP/1.1~                                         | no status code in the answer
@@ -112,7 +112,8 @@ class HttpResponseTest {
     String line = "HTTP/1.1 200 OK~X: " + "y".repeat(HttpResponse.MAX_LINE) + "~~";
     assertThat(read(bytes(line), 100, false, 10).problem()).startsWith("a line is longer than");
     String head = "HTTP/1.1 200 OK~" + "X: y~".repeat(HttpResponse.MAX_HEAD / 5) + "~";
-    assertThat(read(bytes(head), 100, false, 10).problem()).startsWith("the head is longer than");
+    assertThat(read(bytes(head), 100, false, 10).problem())
+        .startsWith("the headers are longer than");
     String body = "HTTP/1.1 200 OK~~" + "b".repeat(100);
     assertThat(read(bytes(body), 7, true, 10).problem()).startsWith("the body is longer than");
     HttpResponse cut = read(bytes(body), 7, false, 10);

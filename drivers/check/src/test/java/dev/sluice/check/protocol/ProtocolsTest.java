@@ -76,7 +76,7 @@ class ProtocolsTest {
           """
           -LOADING Redis is loading the dataset in memory~ | Redis says 'LOADING Redis is loading the dataset in memory'
           -NOAUTH Authentication required.~                | Redis says 'NOAUTH Authentication required.'
-          HTTP/1.1 400 Bad Request~                        | not an answer of Redis: 'HTTP/1.1 400 Bad Request'
+          HTTP/1.1 400 Bad Request~                        | not a Redis answer: 'HTTP/1.1 400 Bad Request'
           """)
   void redisRefuses(String answer, String why) {
     assertThat(verdict(new RedisConversation(null, null), text(answer)))
@@ -216,7 +216,7 @@ class ProtocolsTest {
     assertThat(verdict(new MysqlConversation(null), MARIADB, denied))
         .isEqualTo(
             new AnswerVerdict(
-                true, "MySQL 5.5.5-10.11.6 serves; refuses the user sluice: 1045 denied"));
+                true, "MySQL 5.5.5-10.11.6 is up, but refuses the user sluice: 1045 denied"));
     var slow = new MysqlConversation(null);
     assertThat(after(slow, MARIADB)).isNull();
     assertThat(slow.late()).isEqualTo(new AnswerVerdict(true, "MySQL 5.5.5-10.11.6 greets"));

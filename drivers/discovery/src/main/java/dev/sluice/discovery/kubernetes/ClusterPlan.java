@@ -130,7 +130,7 @@ public final class ClusterPlan {
       for (InetAddress address : allocation.served()) {
         String reason =
             next == null
-                ? "it has no block kubernetes"
+                ? "it has no kubernetes block"
                 : loss(allocation.service(), address, next, up);
         if (reason != null) {
           byReason
@@ -151,7 +151,7 @@ public final class ClusterPlan {
   private static @Nullable String loss(
       ClusterService service, InetAddress address, Scope next, Set<String> up) {
     if (!service.belongsTo(next.settings())) {
-      return "the block kubernetes does not select the class";
+      return "the kubernetes block does not select the class";
     }
     String refusal = next.refusal(address);
     if (refusal != null) {

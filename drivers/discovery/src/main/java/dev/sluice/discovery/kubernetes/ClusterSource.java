@@ -211,7 +211,7 @@ public final class ClusterSource implements AutoCloseable {
       changed.run();
     }
     if (!closed && before.fault() == null) {
-      LOG.log(System.Logger.Level.WARNING, "kubernetes: {0}; it is tried again", fault);
+      LOG.log(System.Logger.Level.WARNING, "kubernetes: {0}; sluice will retry", fault);
     }
   }
 
@@ -287,7 +287,7 @@ public final class ClusterSource implements AutoCloseable {
       changed.run();
     }
     if (fault != null && writeFault == null && !closed) {
-      LOG.log(System.Logger.Level.WARNING, "kubernetes: {0}; it is tried again", fault);
+      LOG.log(System.Logger.Level.WARNING, "kubernetes: {0}; sluice will retry", fault);
     }
     writeFault = fault;
   }

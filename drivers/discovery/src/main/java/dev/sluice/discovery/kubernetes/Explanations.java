@@ -61,7 +61,7 @@ public record Explanations(ClusterPlan plan) {
   private String ignored(ClusterService service) {
     return service.loadBalancerClass().isEmpty()
         ? service.id()
-            + " is not served: it has no loadBalancerClass, and the block kubernetes lacks also_without_class"
+            + " is not served: it has no loadBalancerClass, and the kubernetes block lacks also_without_class"
         : "%s is not served: its loadBalancerClass is %s, and this director's is '%s'"
             .formatted(
                 service.id(),

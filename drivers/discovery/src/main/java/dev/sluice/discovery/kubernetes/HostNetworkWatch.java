@@ -150,6 +150,6 @@ public final class HostNetworkWatch {
   }
 
   private static void warn(SyscallException e) {
-    LOG.log(System.Logger.Level.WARNING, "kubernetes: {0}; it is tried again", e.getMessage());
+    LOG.log(System.Logger.Level.WARNING, "kubernetes: {0}; sluice will retry", e.getMessage());
   }
 }

@@ -171,7 +171,7 @@ public record ServiceOptions(
       if (method == Method.PODS && !reachesPods) {
         invalid(
             METHOD
-                + ": 'pods' is ignored, because the director's block kubernetes has no pod_network");
+                + ": 'pods' is ignored, because the director's kubernetes block has no pod_network");
         method = settings.method();
       }
       if (method == Method.NODEPORT

@@ -152,7 +152,7 @@ final class StatusWriter {
             service,
             true,
             "NoLongerServed",
-            "the director no longer serves its loadBalancerClass; see load_balancer_class and also_without_class in the block kubernetes");
+            "the director no longer serves its loadBalancerClass; see load_balancer_class and also_without_class in the kubernetes block");
       }
     }
   }

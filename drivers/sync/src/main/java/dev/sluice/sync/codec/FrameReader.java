@@ -185,7 +185,7 @@ public final class FrameReader {
       }
       case FrameFormat.ROUTER -> {
         if (!summary.hasBegun()) {
-          throw new ProtocolException("it told of a VRRP instance out of turn");
+          throw new ProtocolException("it reported a VRRP instance out of sequence");
         }
         summary.add(need(type, body, 3));
         yield summary.complete();

@@ -46,7 +46,7 @@ final class ReportReader {
 
   void read(int type, ByteBuffer body) throws ProtocolException {
     if (begun == (type == ReportFormat.REPORT)) {
-      throw new ProtocolException("it sent its report out of turn");
+      throw new ProtocolException("it sent its report out of sequence");
     }
     if (++counts[type - ReportFormat.REPORT] > most(type)) {
       throw new ProtocolException("it sent more than " + most(type) + " frames of type " + type);

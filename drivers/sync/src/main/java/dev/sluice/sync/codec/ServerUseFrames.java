@@ -64,7 +64,7 @@ final class ServerUseFrames {
       return;
     }
     if (rows == null) {
-      throw new ProtocolException("it reported on its servers out of turn");
+      throw new ProtocolException("it reported on its servers out of sequence");
     }
     int flags = FrameReader.need(ROW, body, HEAD).get();
     int admission = body.get() & 0xff;

@@ -113,7 +113,7 @@ final class SummaryReader {
       return;
     }
     if (health == null || type == FrameFormat.HEALTH) {
-      throw new ProtocolException("it reported on its services out of turn");
+      throw new ProtocolException("it reported on its services out of sequence");
     }
     switch (type) {
       case FrameFormat.UNFORWARDED -> health.unforwarded(body);
@@ -130,7 +130,7 @@ final class SummaryReader {
    */
   void begin(int flags, int count, String name) throws ProtocolException {
     if (count > FrameFormat.MAX_ROUTERS) {
-      throw new ProtocolException("it tells of " + count + " VRRP instances");
+      throw new ProtocolException("it reports " + count + " VRRP instances");
     }
     this.begun = true;
     this.flags = flags;
@@ -141,7 +141,7 @@ final class SummaryReader {
   /** Reads an instance; one in a state of a later version is passed over. */
   void add(ByteBuffer body) throws ProtocolException {
     if (seen == count) {
-      throw new ProtocolException("it tells of more VRRP instances than it has");
+      throw new ProtocolException("it reports more VRRP instances than it has");
     }
     seen++;
     int id = body.get() & 0xff;

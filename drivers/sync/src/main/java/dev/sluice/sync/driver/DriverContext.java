@@ -175,7 +175,7 @@ final class DriverContext implements LinkHost {
     if (faults.size() < MOST_FAULTS && faults.add(where)) {
       events.accept(
           new SyncEvent.Warning(
-              "a fault in sluice disturbs the synchronisation of connections; please report it: "
+              "a bug in sluice disturbs the synchronisation of connections; please report it: "
                   + e
                   + " at "
                   + where));

@@ -17,7 +17,7 @@ final class FailureReasons {
 
   static String of(IOException e) {
     return switch (e) {
-      case SocketTimeoutException _ -> "it went silent";
+      case SocketTimeoutException _ -> "it stopped responding";
       case SSLException _ -> "TLS with it failed: " + TlsError.reason(e);
       case EOFException _ -> "it closed the connection";
       case SocketException _ -> "the connection to it broke: " + e.getMessage();

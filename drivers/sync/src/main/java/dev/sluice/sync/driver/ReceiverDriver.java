@@ -54,7 +54,7 @@ final class ReceiverDriver implements Runnable {
     thread = Thread.currentThread();
     while (!receiving.isStopped()) {
       receiving.onConnecting();
-      String reason = "a fault in sluice";
+      String reason = "a bug in sluice";
       long pause;
       try {
         reason = attempt();
@@ -84,7 +84,7 @@ final class ReceiverDriver implements Runnable {
       return ended == null ? FailureReasons.of(e) : ended.reason(e);
     } catch (RuntimeException e) {
       shared.broken(e);
-      return "a fault in sluice";
+      return "a bug in sluice";
     }
   }
 

@@ -193,7 +193,7 @@ final class MasterRole implements Role {
                 "sendmsg",
                 -result,
                 "send to " + Addresses.text(settings.group()) + " by " + settings.device());
-        throw new NotReadyException("cannot " + cause.getMessage() + "; it is tried again", cause);
+        throw new NotReadyException("cannot " + cause.getMessage() + "; sluice will retry", cause);
       }
       tally.message();
       tally.connections(message.entries());

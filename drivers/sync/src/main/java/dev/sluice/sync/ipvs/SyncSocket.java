@@ -119,7 +119,7 @@ record SyncSocket<S>(S socket, int ifindex, Runnable end) implements AutoCloseab
       }
       return opening.apply(link.index());
     } catch (SyscallException e) {
-      throw new NotReadyException("cannot " + e.getMessage() + "; it is tried again", e);
+      throw new NotReadyException("cannot " + e.getMessage() + "; sluice will retry", e);
     }
   }
 

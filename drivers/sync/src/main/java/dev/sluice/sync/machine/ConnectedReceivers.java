@@ -59,7 +59,7 @@ public final class ConnectedReceivers<T extends Transport> {
    */
   public @Nullable SendingLink accept(InetAddress from, Message first, T link) throws IOException {
     if (!(first instanceof Message.Hello theirs)) {
-      throw new IOException("it did not say hello");
+      throw new IOException("it sent no greeting");
     }
     link.say(host.hello());
     if (Greeting.isItself(host.hello(), theirs)) {

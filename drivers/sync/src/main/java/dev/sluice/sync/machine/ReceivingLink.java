@@ -324,9 +324,9 @@ public final class ReceivingLink {
     }
     String why =
         missing.withoutRoom() == 0
-            ? "some cannot continue here; 'sluice status' says why"
+            ? "this director could not take over some of them; 'sluice status' says why"
             : missing.withoutRoom()
-                + " found no room here; raise 'connections' in lvs_settings to the peer's value, and reload";
+                + " did not fit into the connection table here; raise 'connections' in lvs_settings to the peer's value, and reload";
     return new SyncEvent.Warning(
         "connections of " + Addresses.text(address) + " are not in sync: " + why);
   }

@@ -106,18 +106,19 @@ public final class SyncReceiver {
       case Round next -> begins(next, own);
       case Message.Connections(var connections) ->
           round == null
-              ? new Next.Leave("it sent connections out of turn")
+              ? new Next.Leave("it sent connections out of sequence")
               : new Next.Enter(connections);
       case Message.Removed(var server) -> new Next.Removed(server);
       case Message.End _ -> ends(own);
       case Message.Bye(String reason) -> new Next.Leave("it says: " + reason);
       case Have _, Message.WantRecords _ ->
-          new Next.Leave("it asked where it should have answered");
+          new Next.Leave("it sent a request where a response was expected");
     };
   }
 
   private Next greeted(Hello theirs, @Nullable Long own) {
-    String refusal = stage == Stage.APART ? Greeting.refusal(ours, theirs) : "it said hello twice";
+    String refusal =
+        stage == Stage.APART ? Greeting.refusal(ours, theirs) : "it sent its greeting twice";
     if (refusal != null) {
       return new Next.Leave(refusal, stage == Stage.APART && Greeting.isItself(ours, theirs));
     }
@@ -152,11 +153,12 @@ public final class SyncReceiver {
 
   private Next begins(Round next, @Nullable Long own) {
     if (stage == Stage.APART) {
-      return new Next.Leave("it did not say hello");
+      return new Next.Leave("it sent no greeting");
     }
     boolean goesOn = next.table() == have.table() && next.after() == have.scan();
     if (!next.snapshot() && !goesOn) {
-      return new Next.Leave("it went on where we had not been");
+      return new Next.Leave(
+          "it resumed the sync from a position that this director has not reached");
     }
     if (next.snapshot()) {
       stage = Stage.SNAPSHOT;
@@ -174,7 +176,7 @@ public final class SyncReceiver {
   private Next ends(@Nullable Long own) {
     Round done = round;
     if (done == null) {
-      return new Next.Leave("it ended what it had not begun");
+      return new Next.Leave("it ended a sync round that it had not started");
     }
     round = null;
     if (incomplete) {

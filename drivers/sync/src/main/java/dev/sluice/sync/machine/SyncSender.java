@@ -71,7 +71,7 @@ public final class SyncSender {
           Message.Clock _,
           Message.Connections _,
           Message.End _ ->
-          "it spoke out of turn";
+          "it sent a message out of sequence";
     };
   }
 

@@ -289,8 +289,8 @@ class CodecTest {
     refused("00000000 01", "it sent a frame of 0 bytes");
     refused("ffffffff 01", "it sent a frame of 4294967295 bytes");
     refused("00000005 02 00000000", "it sent a frame of type 2 that ends after 4 bytes");
-    refused("00000004 0c 33 02 96", "told of a VRRP instance out of turn");
-    refused("00000004 0b 00 ffff", "tells of 65535 VRRP instances");
+    refused("00000004 0c 33 02 96", "reported a VRRP instance out of sequence");
+    refused("00000004 0b 00 ffff", "reports 65535 VRRP instances");
     refused("00000004 0b 00 0001 00000005 0c 33 02 96 04", "an address that is cut off");
     refused(
         "00000011 01 00000000 0001 0001 0102030405060708", "does not speak sluice's sync protocol");

@@ -141,8 +141,8 @@ class HealthCodecTest {
 
   @Test
   void aBrokenPeerIsRefused() {
-    CodecTest.refused(WEB, "out of turn");
-    CodecTest.refused(head(0, 0, 0, 0) + head(0, 0, 0, 0), "out of turn");
+    CodecTest.refused(WEB, "out of sequence");
+    CodecTest.refused(head(0, 0, 0, 0) + head(0, 0, 0, 0), "out of sequence");
     CodecTest.refused(head(0, 0, 1, -1), "it reports 4294967295 servers");
     CodecTest.refused(head(0, 0, 1 << 20, 0), "it reports 1048576 services");
     CodecTest.refused(head(0, 0, 1, 1) + WEB + SERVER + SERVER, "more servers");

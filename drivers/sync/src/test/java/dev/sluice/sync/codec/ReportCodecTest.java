@@ -158,8 +158,8 @@ class ReportCodecTest {
 
   @Test
   void aBrokenPeerIsRefused() {
-    CodecTest.refused("00000002 1f 77", "out of turn");
-    CodecTest.refused(REPORT + REPORT, "out of turn");
+    CodecTest.refused("00000002 1f 77", "out of sequence");
+    CodecTest.refused(REPORT + REPORT, "out of sequence");
     CodecTest.refused(REPORT + "00000002 1f 77".repeat(6), "more than 5");
     CodecTest.refused(REPORT + "00000002 20 01", "ends after");
     CodecTest.refused(REPORT + "00000003 23 09 73", "ends after");
@@ -217,7 +217,7 @@ class ReportCodecTest {
 
   @Test
   void aMalformedProblemIsRefused() {
-    CodecTest.refused(PROBLEM, "out of turn");
+    CodecTest.refused(PROBLEM, "out of sequence");
     CodecTest.refused(REPORT + PROBLEM.repeat(6), "more than 5");
     CodecTest.refused(REPORT + PROBLEM.replace("32 00000002", "32 00000000"), "the count 0");
     CodecTest.refused(REPORT + PROBLEM.replace("000163", "000120"), "malformed code");

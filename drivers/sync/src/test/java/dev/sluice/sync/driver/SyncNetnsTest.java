@@ -74,7 +74,7 @@ class SyncNetnsTest {
       assertThat(System.nanoTime() - cut).isLessThan(10_000_000_000L);
       until("told", () -> !right.heard(SyncEvent.PeerLost.class).isEmpty());
       assertThat(right.heard(SyncEvent.PeerLost.class).getFirst().reason())
-          .isEqualTo("it went silent");
+          .isEqualTo("it stopped responding");
       for (int client = 0; client < 10; client++) {
         left.store.packet(client, 2);
         right.store.packet(client + 10_000, 2);

@@ -146,7 +146,7 @@ class IncompleteCopyTest implements Transport {
   @Test
   void onlyACopyThatFitsIsLoggedAsInSync() throws IOException {
     round(new Entered(0, 0, 1));
-    assertThat(events).singleElement().asString().contains("not in sync: 1 found no room");
+    assertThat(events).singleElement().asString().contains("not in sync: 1 did not fit");
 
     awaitRetry(20);
     round(TAKEN);
@@ -159,7 +159,7 @@ class IncompleteCopyTest implements Transport {
     awaitRetry(20);
     assertThat(way().lag()).isEqualTo(Duration.ofSeconds(20));
 
-    long _ = link.onClosed("it went silent", 0);
+    long _ = link.onClosed("it stopped responding", 0);
     now += 5 * SECOND;
     assertThat(way().lag()).isEqualTo(Duration.ofSeconds(25));
   }

@@ -412,7 +412,7 @@ final class AdvertTransport {
               Addresses.text(sender)
                   + " computes checksums "
                   + check.checksum().words()
-                  + "; we now do the same"));
+                  + "; this instance now uses the same method"));
     }
     if (advert.priority() == 0) {
       instance.count(VrrpCounter.PRIORITY_ZERO_RECEIVED);

@@ -89,7 +89,7 @@ final class BfdDownListener implements AutoCloseable {
         listener.on(
             new VrrpEvent.Warning(
                 "",
-                "a neighbour that BFD fails to tell of this machine may take over: "
+                "a neighbour whose BFD session with this machine times out may take over, although this machine is up: "
                     + e.getMessage()));
       }
     }

@@ -176,7 +176,7 @@ final class LastAdverts implements AutoCloseable {
       return "it is cut off";
     }
     if (!ours) {
-      return title.trim().isEmpty() ? null : "its head is not valid"; // see saveAll
+      return title.trim().isEmpty() ? null : "its header is not valid"; // see saveAll
     }
     long latest = Clock.bootNanos() / 1000 + FORGOTTEN_MICROS;
     for (int i = 0; i < PLACES; i++) {

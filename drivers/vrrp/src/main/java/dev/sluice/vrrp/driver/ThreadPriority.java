@@ -17,7 +17,10 @@ final class ThreadPriority {
   static void apply(ChildProcess wanted, VrrpListener listener) {
     try {
       if (wanted.realTime() > 0 && !RealTime.isSafe()) {
-        refused("vrrp_rt_priority", "a second CPU, or it could stop the machine", listener);
+        refused(
+            "vrrp_rt_priority",
+            "a second CPU, because a real-time thread could freeze a machine that has only one",
+            listener);
       } else if (wanted.realTime() > 0 && !RealTime.roundRobin(wanted.realTime())) {
         refused("vrrp_rt_priority", "CAP_SYS_NICE", listener);
       }

@@ -48,7 +48,7 @@ final class GracefulStop<I extends ManagedInstance> {
     for (String name : handover.due(nowNanos)) {
       I instance = machines.instances.get(name);
       if (instance != null) {
-        machines.objects.release(instance, "the daemon stops");
+        machines.objects.release(instance, "the daemon is stopping");
       }
     }
     for (String name : handover.unanswered(nowNanos)) {

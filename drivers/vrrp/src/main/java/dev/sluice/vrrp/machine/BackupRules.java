@@ -126,7 +126,10 @@ final class BackupRules {
     if (answered) {
       next =
           decided(
-              next, now, "still sends adverts although its BFD session is down: it stays", backup);
+              next,
+              now,
+              "still sends adverts although its BFD session is down, so it stays master",
+              backup);
     }
     // Our own priority may have moved meanwhile, or a delay ended: then it is news, too.
     return news || answered || judgement != before.judgement()

@@ -116,7 +116,8 @@ public record EffectivePriority(int base, List<Term> terms) {
     StringBuilder text = new StringBuilder("base ").append(base);
     for (Term term : terms) {
       switch (term.source()) {
-        case PLANE -> text.append(", 1 without the plane ").append(term.name());
+        case PLANE ->
+            text.append(", lowered to 1 because of the forwarding plane ").append(term.name());
         case PREDECESSOR -> text.append(", ").append(term.value()).append(' ').append(term.name());
         case SCRIPT, INTERFACE, FILE, PROCESS, PROGRAM, BFD ->
             text.append(term.value() < 0 ? " −" : " +")

@@ -67,10 +67,10 @@ public record FaultReason(Kind kind, String subject) implements Comparable<Fault
       case SCRIPT_FAILED -> "script " + subject + " fails";
       case SCRIPT_PENDING -> "script " + subject + " has not run yet";
       case PLANE_PENDING -> "the forwarding plane is being loaded";
-      case PLANE_MISSING -> "no plane forwards for its addresses";
+      case PLANE_MISSING -> "the forwarding plane does not serve its addresses";
       case TRACKED_FILE -> "track_file " + subject + " signals a fault";
       case TRACKED_PROCESS ->
-          "vrrp_track_process " + subject + " does not find the wanted number of processes";
+          "vrrp_track_process " + subject + " does not find the required number of processes";
       case PROGRAM_PENDING -> "program " + subject + " has not been checked yet";
       case TRACKED_PROGRAM -> "program " + subject + " is down";
       case TRACKED_BFD -> "BFD session " + subject + " is down";

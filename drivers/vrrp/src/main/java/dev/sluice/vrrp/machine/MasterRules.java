@@ -466,7 +466,7 @@ final class MasterRules {
               new RogueOwner(advert.source(), now + slower + slower / 5, master.advertsSent()));
     } else if (now >= rogue.patienceUntilNanos()
         && master.advertsSent() >= rogue.advertsBefore() + 2) {
-      String cause = who + " does not yield; we count as priority 254 until it is gone";
+      String cause = who + " does not yield; this router uses priority 254 until it is gone";
       out.add(new Action.Warned(cause));
       return giveWay(state, advert, true, cause, now, out);
     }

@@ -89,7 +89,7 @@ final class OfferRules {
     if (order.untilNanos() <= now) {
       out.add(
           new Action.Warned(
-              "no other router took over when it was told to (switchover): this one stays MASTER"));
+              "no other router took over during the switchover: this one stays MASTER"));
       return withdraw(state, master, "nobody else took over (switchover)", now, out);
     }
     out.add(new Action.SendAdvert(0));

@@ -185,7 +185,7 @@ public final class VrrpMachine {
       case MachineEvent.ToldToReturn(boolean takesOver) ->
           switch (state.phase()) {
             case Phase.Master master when state.standsBack() ->
-                offering.withdraw(state, master, "stays, as ordered (switchover)", now, out);
+                offering.withdraw(state, master, "stays MASTER on request (switchover)", now, out);
             case Phase.Master _ -> state;
             case Phase.Backup _ when takesOver && !state.barred() ->
                 transitions.becomeMaster(

@@ -382,7 +382,8 @@ record Member(
     if (best == null || best.last() == null) {
       return "";
     }
-    return best.last().evidence() + (best.spared() ? "; it stays, as no other server is up" : "");
+    return best.last().evidence()
+        + (best.spared() ? "; it stays in service, because no other server is up" : "");
   }
 
   private static int rank(Check c) {

@@ -19,7 +19,7 @@ import java.util.Set;
  * carried without it: the reader of the configuration names these.
  */
 final class IpvsLimits {
-  private static final String OR_XDP = ", or the XDP plane";
+  private static final String OR_XDP = ", or the eBPF plane";
 
   private IpvsLimits() {}
 
@@ -48,7 +48,7 @@ final class IpvsLimits {
     if (engine != null && (!persistent || (key.mark() == 0 && key.protocol() != Protocol.UDP))) {
       return no(
           s,
-          "persistence by SIP's calls is for UDP, and needs a timeout",
+          "SIP persistence works only with UDP, and needs a timeout",
           "protocol UDP and persistence_timeout SECONDS");
     }
     if (key.mark() == 0 && key.port() == 0 && !persistent) {

@@ -276,7 +276,7 @@ final class IpvsPlane implements Plane {
   public Trace trace(Trace.Filter filter, int after) {
     throw new PlaneException(
         "the kernel's IPVS does not tell what it does with a packet: use tcpdump and"
-            + " 'ipvsadm -Lnc', or the XDP plane");
+            + " 'ipvsadm -Lnc', or the eBPF plane");
   }
 
   @Override

@@ -111,7 +111,8 @@ final class OwnEntries {
 
   private void lost(String cause) {
     if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-      LostState.setAside(file, "what a killed daemon left in IPVS counts as made by others", cause);
+      LostState.setAside(
+          file, "IPVS entries that a killed daemon left are treated as another program's", cause);
     }
   }
 
@@ -274,7 +275,7 @@ final class OwnEntries {
     } catch (IOException e) {
       whole = false;
       fault =
-          "after a kill, our entries in IPVS would count as made by others: cannot write %s: %s;"
+          "after a kill, sluice's IPVS entries would be treated as another program's: cannot write %s: %s;"
                   .formatted(file, FileError.reason(e))
               + " it is retried every second";
     }

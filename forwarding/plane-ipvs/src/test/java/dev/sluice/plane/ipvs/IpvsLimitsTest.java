@@ -53,6 +53,6 @@ class IpvsLimitsTest {
   void fullNatIsNotTakenForNat() {
     var real = new ServiceTable.Real(GRE.reals().getFirst().key(), 1, ForwardingMethod.FULLNAT);
     assertThat(verdict(new Service(GRE.key(), "rr", List.of(real)), "6.1.0"))
-        .contains("FNAT", "XDP plane");
+        .contains("FNAT", "eBPF plane");
   }
 }

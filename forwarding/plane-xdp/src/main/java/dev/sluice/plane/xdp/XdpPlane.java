@@ -803,9 +803,8 @@ public final class XdpPlane implements Plane {
     } catch (BpfException | SyscallException e) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "answers to calls that servers make under a virtual address may go to other servers:"
-              + " this kernel does not say whose they are (Linux 5.18 and later do)");
-      LOG.log(System.Logger.Level.DEBUG, "conntrack cannot be asked", e);
+          "replies to connections that servers open from a virtual address may go to the wrong server: this kernel does not let eBPF query conntrack (Linux 5.18 and later do)");
+      LOG.log(System.Logger.Level.DEBUG, "conntrack cannot be queried", e);
       return false;
     }
   }

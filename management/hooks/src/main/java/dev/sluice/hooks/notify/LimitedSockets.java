@@ -64,7 +64,7 @@ final class LimitedSockets extends SocketFactory {
     private int counted(int result, int bytes) throws IOException {
       left -= Math.max(0, bytes);
       if (left < 0) {
-        throw new IOException("the server's answers have no end after " + MOST + " bytes");
+        throw new IOException("the server's answers are still incomplete after " + MOST + " bytes");
       }
       return result;
     }

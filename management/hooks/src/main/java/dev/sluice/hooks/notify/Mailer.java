@@ -115,7 +115,8 @@ final class Mailer implements AutoCloseable {
         var lost = executor.shutdownNow();
         if (!lost.isEmpty()) {
           journal.accept(
-              new JournalEvent.NotifyFailed(lost.size() + " mails were not sent before the end"));
+              new JournalEvent.NotifyFailed(
+                  lost.size() + " mails were not sent before the shutdown"));
         }
       }
     } catch (InterruptedException e) {

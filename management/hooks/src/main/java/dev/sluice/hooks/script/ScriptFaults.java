@@ -45,6 +45,6 @@ public final class ScriptFaults {
             : "fix its path, mode or user";
     return new Diagnosis(
         "vrrp_script " + name + " cannot be run: " + outcome.evidence(),
-        remedy + "; it is tried again by itself");
+        remedy + "; it is retried automatically");
   }
 }

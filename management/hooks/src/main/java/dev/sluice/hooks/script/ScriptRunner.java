@@ -215,7 +215,7 @@ public final class ScriptRunner {
     return switch (exit) {
       case null ->
           new Outcome.NotStarted(
-              String.valueOf(failure == null ? "its end was lost" : failure.getMessage()));
+              String.valueOf(failure == null ? "its exit status was lost" : failure.getMessage()));
       case Subprocess.Exit.Exited(int status) -> new Outcome.Exited(status, output);
       case Subprocess.Exit.Signalled(int signal) -> new Outcome.Signalled(signal, output);
     };

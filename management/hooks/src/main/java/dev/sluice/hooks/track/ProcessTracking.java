@@ -80,7 +80,7 @@ final class ProcessTracking implements AutoCloseable {
       warn.accept(
           "track_process: "
               + e.getMessage()
-              + "; the end of one is noticed at once, a start within a second");
+              + "; the exit of a process is still noticed at once, and its start within a second");
       return null;
     }
   }

@@ -86,7 +86,7 @@ class MailerTest {
       assertThat(journal.element())
           .isInstanceOfSatisfying(
               JournalEvent.NotifyFailed.class,
-              e -> assertThat(e.text()).contains("have no end after"));
+              e -> assertThat(e.text()).contains("are still incomplete after"));
     }
   }
 

@@ -61,7 +61,7 @@ public record AgentAddress(String text) {
   private static InetSocketAddress resolved(String host, int port) throws IOException {
     var address = new InetSocketAddress(host, port);
     if (address.isUnresolved()) {
-      throw new IOException("'" + host + "' is neither a known host nor a path from /");
+      throw new IOException("'" + host + "' is neither a known host nor an absolute path");
     }
     return address;
   }

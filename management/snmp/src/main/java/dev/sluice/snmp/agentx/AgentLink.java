@@ -172,7 +172,7 @@ public final class AgentLink implements AutoCloseable {
 
   private void await(SelectionKey key, int what, long endNanos) throws IOException {
     if (System.nanoTime() > endNanos) {
-      throw new IOException("it takes nothing");
+      throw new IOException("the connection or a write to it timed out");
     }
     key.interestOps(what);
     selector.select(TURN_MILLIS);

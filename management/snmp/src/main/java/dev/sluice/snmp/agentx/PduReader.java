@@ -77,7 +77,7 @@ final class PduReader {
     try {
       return InetAddress.getByAddress(octets());
     } catch (UnknownHostException e) {
-      throw new MalformedException("an address that is none: " + e.getMessage());
+      throw new MalformedException("an invalid address: " + e.getMessage());
     }
   }
 

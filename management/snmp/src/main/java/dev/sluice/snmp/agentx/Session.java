@@ -125,7 +125,7 @@ public final class Session {
       case 0 -> refused.remove(subtree);
       case DUPLICATE_REGISTRATION ->
           refused.put(
-              subtree, subtree + " belongs to another program, perhaps a keepalived that runs");
+              subtree, subtree + " belongs to another program, perhaps a running keepalived");
       default -> refused.put(subtree, subtree + " was refused, error " + error);
     }
   }

@@ -171,7 +171,8 @@ class TakeoverStoriesTest {
 
     var _ = new Simulator(world -> world.watch(log)).play(story, Detail.NOTHING);
 
-    assertThat(changes).contains(RouteClass.UP + " -> " + RouteClass.DRAIN + ": the daemon stops");
+    assertThat(changes)
+        .contains(RouteClass.UP + " -> " + RouteClass.DRAIN + ": the daemon is stopping");
   }
 
   @ParameterizedTest

@@ -31,7 +31,7 @@ final class KernelMapping {
       IpvsService.FALLBACK | IpvsService.PORT | IpvsService.THIRD;
 
   private static final String NO_FULL_NAT =
-      "the kernel's IPVS has no full NAT; use -m, or the XDP plane";
+      "the kernel's IPVS has no full NAT; use -m, or the eBPF plane";
 
   private KernelMapping() {}
 

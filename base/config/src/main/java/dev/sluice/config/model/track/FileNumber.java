@@ -56,7 +56,8 @@ public record FileNumber(long value, String evidence) {
     String shown = word.length() > 40 ? word.substring(0, 39) + "…" : word;
     Matcher number = NUMBER.matcher(word);
     if (!number.lookingAt() || number.end() > MOST_DIGITS) {
-      return new FileNumber(0, file + " holds '" + shown + "', no number, which counts as 0");
+      return new FileNumber(
+          0, file + " holds '" + shown + "', which is not a number and counts as 0");
     }
     long value =
         number.group(2) != null

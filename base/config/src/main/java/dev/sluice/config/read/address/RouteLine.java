@@ -303,7 +303,7 @@ public final class RouteLine {
           .error(
               word.at(),
               "address-family",
-              word.text() + " is not of the family of the route",
+              word.text() + " has a different address family from the route",
               "the route is ignored",
               "");
       broken = true;

@@ -257,7 +257,7 @@ public final class RuleLine {
           .error(
               word.at(),
               "address-family",
-              word.text() + " is not of the family of the rule",
+              word.text() + " has a different address family from the rule",
               "the rule is ignored",
               "");
     }

@@ -42,8 +42,7 @@ public final class AnnounceBuilder extends BlockValues {
         .lines("virtual_ipaddress", "ADDRESS [backup]", AnnounceBuilder::address)
         .since("sluice")
         .meaning(
-            "The addresses. With backup, routers use this director only while no other one"
-                + " announces the address without it.");
+            "The addresses to announce. If an address is marked backup, routers use this director only while no other director announces that address without the mark.");
   }
 
   private static final Setting<RoutingDaemon> ROUTING_DAEMON =

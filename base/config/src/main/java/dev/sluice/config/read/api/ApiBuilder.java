@@ -26,8 +26,7 @@ public final class ApiBuilder extends BlockValues {
           .absentIsError()
           .since("sluice")
           .meaning(
-              "Address to listen on; may be repeated. Outside loopback it requires TLS or"
-                  + " plain.");
+              "Address to listen on; may be repeated. An address other than loopback requires a certificate, or the keyword plain.");
 
   private static final Setting<String> CERTIFICATE =
       TABLE
@@ -41,7 +40,7 @@ public final class ApiBuilder extends BlockValues {
   private static final Setting<String> KEY =
       TABLE
           .value("key", Types.text("FILE"))
-          .standard("the file of certificate")
+          .standard("the certificate file")
           .absentIsError()
           .since("sluice")
           .meaning("PEM file with its key, as certbot's privkey.pem.");
@@ -50,7 +49,8 @@ public final class ApiBuilder extends BlockValues {
       TABLE
           .flag("plain")
           .since("sluice")
-          .meaning("Serve only health and metrics without TLS outside loopback.");
+          .meaning(
+              "Allow plain HTTP on addresses other than loopback, where it serves only health and metrics.");
 
   private static final Setting<Boolean> EXPORTER_METRICS =
       TABLE
@@ -161,7 +161,7 @@ public final class ApiBuilder extends BlockValues {
               "plain-with-certificate",
               "api has both plain and a certificate",
               "its addresses outside loopback speak TLS only",
-              "a block api of its own for the addresses without TLS");
+              "a separate api block for the addresses without TLS");
     }
   }
 }

@@ -240,7 +240,7 @@ public final class CheckerCompletion {
               + Addresses.text(source)
               + " and the checked address "
               + Addresses.text(to)
-              + " are not of one IP version",
+              + " have different IP versions",
           "bindto is ignored",
           "");
       source = null;

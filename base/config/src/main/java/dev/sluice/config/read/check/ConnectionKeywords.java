@@ -77,8 +77,7 @@ public final class ConnectionKeywords {
         .since("sluice")
         .fromOutside()
         .meaning(
-            "Connect to the virtual address at this server, as forwarded packets do; with lb_kind"
-                + " DR.");
+            "With lb_kind DR: connect to the virtual address on this server, as forwarded packets do.");
   }
 
   private ConnectionKeywords() {}

@@ -63,8 +63,7 @@ final class DatagramCheckKeywords {
           .since("sluice")
           .fromOutside()
           .meaning(
-              "Failures count only against a server that has passed before, and never against the"
-                  + " last one. Without payload, the datagram is empty.");
+              "A failure takes a server down only if the server has passed this check before, and never takes down the last server that is up. Without payload, the datagram is empty.");
 
   private DatagramCheckKeywords() {}
 

@@ -44,7 +44,7 @@ final class HttpCheckKeywords {
           .byDefault(Checker.HttpVersion.HTTP_1_0)
           .fromOutside()
           .meaning(
-              "HTTP version; 1.0C and 1.1 add Connection: close. 2 is sluice's own: by ALPN in SSL_GET, with prior knowledge in HTTP_GET.");
+              "HTTP version; 1.0C and 1.1 add Connection: close. Version 2 is sluice only: SSL_GET negotiates it by ALPN, and HTTP_GET uses it with prior knowledge.");
 
   private static final Setting<Boolean> ENABLE_SNI =
       ROWS.value("enable_sni", Types.optionalBool())

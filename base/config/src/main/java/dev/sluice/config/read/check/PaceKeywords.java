@@ -82,7 +82,8 @@ public final class PaceKeywords {
           .cascades()
           .since("sluice")
           .fromOutside()
-          .meaning("Seconds between checks while a server is rising.");
+          .meaning(
+              "Seconds between checks while a server that is down has started to pass, but has not reached rise yet.");
 
   private static final Setting<Duration> DELAY_DOWN =
       ROWS.value("delay_down", Types.secondsFrom("0.000001"))
@@ -129,7 +130,7 @@ public final class PaceKeywords {
           .standard(SERVICE)
           .cascades()
           .fromOutside()
-          .meaning("Down until the first success.");
+          .meaning("The server starts as down, until its first successful check.");
 
   private static final Setting<Boolean> LOG_ALL_FAILURES =
       OF_CHECK

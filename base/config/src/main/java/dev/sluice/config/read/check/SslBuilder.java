@@ -32,10 +32,7 @@ public final class SslBuilder extends BlockValues {
           .meaning("The client certificate and its intermediates.");
 
   private static final Setting<String> KEY =
-      TABLE
-          .value("key", Types.text("FILE"))
-          .standard("the file of certificate")
-          .meaning("Its key.");
+      TABLE.value("key", Types.text("FILE")).standard("the certificate file").meaning("Its key.");
 
   public SslBuilder(TextSpan at) {
     super(null, at);

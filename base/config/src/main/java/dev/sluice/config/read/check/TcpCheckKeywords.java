@@ -27,8 +27,7 @@ final class TcpCheckKeywords {
           .since("sluice")
           .fromOutside()
           .meaning(
-              "Close our side without a request; the program must send something or close its side."
-                  + " Silence fails once it has answered twice in a row. Overrides half_open.");
+              "Connect and half-close the connection without sending a request. The program must then send data or close the connection. A missing answer counts as a failure only after the program has answered twice in a row. Overrides half_open.");
 
   private TcpCheckKeywords() {}
 

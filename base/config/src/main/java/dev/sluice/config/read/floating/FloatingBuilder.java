@@ -79,12 +79,12 @@ public final class FloatingBuilder extends BlockValues {
   private static final Setting<String> SERVER_ID =
       essential("server_id", FloatingValues.id("ID", "4711"))
           .standard("from the metadata service; for a command, the host name")
-          .meaning("This director at the provider: its server, droplet or network interface.");
+          .meaning("The provider's ID of this director: its server, droplet or network interface.");
 
   private static final Setting<String> PEER_ID =
       essential("peer_id", FloatingValues.id("ID", "4712"))
           .meaning(
-              "Another director at the provider; may be repeated. Any other holder is reported.");
+              "The provider's ID of another director; may be repeated. sluice warns if any other machine holds the address.");
 
   private static final Setting<URI> ENDPOINT =
       essential("endpoint", FloatingValues.url())
@@ -120,7 +120,8 @@ public final class FloatingBuilder extends BlockValues {
   private static final Setting<InetAddress> PRIVATE_ADDRESS =
       essential("private_address", Types.address())
           .standard("the interface's primary address")
-          .meaning("For aws_elastic: where the Elastic IP leads on this director.");
+          .meaning(
+              "For aws_elastic: the private address of this director to which the Elastic IP is mapped.");
 
   public static final Setting<ScriptCommand> COMMAND =
       essential("command", Types.command())
@@ -132,7 +133,7 @@ public final class FloatingBuilder extends BlockValues {
           .byDefault(Duration.ofSeconds(30))
           .absentIsError()
           .since("sluice")
-          .meaning("Seconds between two questions to the provider while nothing changes.");
+          .meaning("Seconds between two polls of the provider while nothing changes.");
 
   private static final Setting<Duration> SWITCHOVER_WAIT =
       TABLE
@@ -141,7 +142,7 @@ public final class FloatingBuilder extends BlockValues {
           .absentIsError()
           .since("sluice")
           .meaning(
-              "Seconds that a switchover or a stop waits for the provider to confirm the move. A stop waits 45 at most.");
+              "Seconds that a switchover or a stop waits for the provider to confirm the move. A stop waits at most 45 seconds.");
 
   final InetAddress address;
 

@@ -16,14 +16,15 @@ public final class BufferKeywords {
   public static final Setting<String> VRRP_RX_BUFS_POLICY =
       ROWS.value("vrrp_rx_bufs_policy", Types.text("MTU|ADVERT|BYTES"))
           .standard("1 MiB")
-          .meaning("Size of receive buffers; MTU and ADVERT ask for less than sluice takes.");
+          .meaning(
+              "Size of the VRRP receive buffers. MTU and ADVERT have no effect, because sluice's default is larger.");
 
   static {
     ROWS.value("vrrp_rx_bufs_multiplier", Types.integer(1, Integer.MAX_VALUE))
         .byDefault(3)
         .noEffect()
         .meaning(
-            "Number of adverts that the buffer holds; sluice takes 1 MiB, or vrrp_rx_bufs_policy's bytes.");
+            "Number of adverts that the buffer holds; sluice uses 1 MiB, or vrrp_rx_bufs_policy's bytes.");
     Size.declare("vrrp_netlink_cmd", Built.NO_EFFECT);
   }
 
@@ -58,7 +59,7 @@ public final class BufferKeywords {
           ROWS.value(prefix + "_rcv_bufs_force", Types.optionalBool())
               .byDefault(false)
               .as(built)
-              .meaning("Set it even above the system's limit" + end));
+              .meaning("Set the buffer size even above the system's limit" + end));
     }
 
     @Nullable Buffer build(Values global) {

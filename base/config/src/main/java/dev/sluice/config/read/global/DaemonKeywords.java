@@ -50,7 +50,7 @@ public final class DaemonKeywords {
     ROWS.value("child_wait_time", Types.seconds())
         .byDefault(Duration.ofSeconds(5))
         .noEffect()
-        .meaning("Seconds that child processes have to end; sluice has none.");
+        .meaning("Seconds to wait for child processes to exit; sluice has no child processes.");
   }
 
   private static final Setting<Boolean> LINKBEAT_USE_POLLING =
@@ -106,7 +106,7 @@ public final class DaemonKeywords {
     String way = method == null ? null : method.text();
     if (method != null && !Set.of("MII", "ETHTOOL", "IOCTL").contains(method.text())) {
       args.invalid(
-          method, "unknown-value", "unknown way to poll '" + way + "'", "MII, ETHTOOL or IOCTL");
+          method, "unknown-value", "unknown polling method '" + way + "'", "MII, ETHTOOL or IOCTL");
       way = null;
     }
     return new PolledInterface(name.text(), way);

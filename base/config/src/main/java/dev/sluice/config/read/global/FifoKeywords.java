@@ -43,7 +43,7 @@ final class FifoKeywords {
               .meaning("PATH [USER [GROUP]] of a pipe that gets a line for every change."),
           ROWS.value(prefix + "notify_fifo_script", Types.command())
               .absentIsError()
-              .meaning("Started once, with the pipe's path as last argument."));
+              .meaning("A script that is started once, with the pipe's path as last argument."));
     }
 
     Fifo build(Values global, ScriptResolver scripts, boolean counts) {

@@ -48,7 +48,7 @@ final class FileKeywords {
   private static final Setting<Boolean> DATA_USE_INSTANCE =
       ROWS.value("data_use_instance", Types.optionalBool())
           .byDefault(false)
-          .meaning("Instance and namespace in the names of dump files.");
+          .meaning("Include the instance and the namespace in the names of dump files.");
 
   private static final Setting<Integer> JSON_VERSION =
       ROWS.value("json_version", Types.integer(1, 2))
@@ -73,13 +73,13 @@ final class FileKeywords {
     ROWS.value("iproute_usr_dir", Types.text("DIRECTORY"), FileKeywords::usrDirectory)
         .standard("/usr/share/iproute2")
         .since("2.3")
-        .meaning("Where the lines below look for a name that iproute_etc_dir lacks.");
+        .meaning(
+            "Directory that is searched for names that are not in iproute_etc_dir. It applies to the lines below it.");
     ROWS.value("iproute_etc_dir", Types.text("DIRECTORY"), FileKeywords::etcDirectory)
         .standard("/etc/iproute2")
         .since("2.3")
         .meaning(
-            "Where the lines below look for the names of routing tables, protocols, scopes,"
-                + " realms, TOS values and interface groups.");
+            "Directory with the names of routing tables, protocols, scopes, realms, TOS values and interface groups. It applies to the lines below it.");
   }
 
   private static final Setting<String> RELOAD_CHECK_CONFIG =

@@ -23,27 +23,30 @@ public final class GlobalGarpKeywords {
           .meaning("Seconds until the second burst of gratuitous ARP; 0: none.");
 
   public static final Setting<Integer> VRRP_GARP_MASTER_REPEAT =
-      ROWS.value("vrrp_garp_master_repeat", PACKETS).byDefault(5).meaning("Packets per burst.");
+      ROWS.value("vrrp_garp_master_repeat", PACKETS)
+          .byDefault(5)
+          .meaning("Gratuitous ARP packets per burst.");
 
   public static final Setting<Duration> VRRP_GARP_MASTER_REFRESH =
       ROWS.value("vrrp_garp_master_refresh", Types.secondsUpToAYear("0"))
           .byDefault(Duration.ZERO)
-          .meaning("Seconds between refreshing bursts; 0: none.");
+          .meaning("Seconds between periodic bursts of gratuitous ARP while MASTER; 0: none.");
 
   public static final Setting<Integer> VRRP_GARP_MASTER_REFRESH_REPEAT =
       ROWS.value("vrrp_garp_master_refresh_repeat", PACKETS)
           .byDefault(1)
-          .meaning("Packets of a refreshing burst.");
+          .meaning("Gratuitous ARP packets per periodic burst.");
 
   public static final Setting<Duration> VRRP_GARP_LOWER_PRIO_DELAY =
       ROWS.value("vrrp_garp_lower_prio_delay", Types.seconds())
           .inherits(VRRP_GARP_MASTER_DELAY)
-          .meaning("Second burst after an advert of lower priority.");
+          .meaning(
+              "Seconds until the second burst of gratuitous ARP after a lower-priority advert is received.");
 
   public static final Setting<Integer> VRRP_GARP_LOWER_PRIO_REPEAT =
       ROWS.value("vrrp_garp_lower_prio_repeat", Types.integer(0, Integer.MAX_VALUE))
           .inherits(VRRP_GARP_MASTER_REPEAT)
-          .meaning("Packets at once after an advert of lower priority.");
+          .meaning("Gratuitous ARP packets per burst after a lower-priority advert is received.");
 
   private static final Setting<Duration> VRRP_GARP_INTERVAL =
       ROWS.value("vrrp_garp_interval", Types.secondsFrom("0.000001"))
@@ -60,7 +63,7 @@ public final class GlobalGarpKeywords {
   private static final Setting<Boolean> VRRP_MIN_GARP =
       ROWS.value("vrrp_min_garp", Types.optionalBool())
           .byDefault(false)
-          .meaning("One packet and no second burst.");
+          .meaning("Send only one gratuitous ARP packet, and no second burst.");
 
   public static final Setting<AllAndSeconds.Value> VRRP_GARP_EXTRA_IF =
       ROWS.value("vrrp_garp_extra_if", new AllAndSeconds(1))

@@ -63,9 +63,7 @@ public final class GlobalLvsKeywords {
           .standard("off")
           .alias("lvs_flush_onstop")
           .meaning(
-              "A stop reports no single real server as down, even with omega. sluice's services"
-                  + " are removed as at any stop, with or without VS; other programs' IPVS entries"
-                  + " stay, and so does all with --keep-plane.");
+              "When the daemon stops, do not report individual real servers as down, even with omega. Every stop removes sluice's services, with or without VS, unless --keep-plane is given. Other programs' IPVS entries stay.");
 
   public static final Setting<SyncLine> LVS_SYNC_DAEMON =
       ROWS.value(
@@ -75,7 +73,7 @@ public final class GlobalLvsKeywords {
           .absentIsError()
           .meaning(
               "Share connections with the kernel's IPVS sync protocol, for pairs in which a"
-                  + " director forwards with IPVS. Between XDP directors use connection_sync.");
+                  + " director forwards with IPVS. Between eBPF directors use connection_sync.");
 
   static {
     ROWS.value("nftables_ipvs", Types.optional(Types.text("TABLE"), "keepalived_ipvs"))
@@ -101,13 +99,13 @@ public final class GlobalLvsKeywords {
       ROWS.value("snmp_vs_stats_update_interval", Types.seconds("0.001", "30"))
           .byDefault(Duration.ofSeconds(5))
           .since("2.3")
-          .meaning("Age of virtual servers' SNMP counters, seconds.");
+          .meaning("Seconds for which the SNMP counters of virtual servers are cached.");
 
   private static final Setting<Duration> SNMP_RS_STATS_UPDATE_INTERVAL =
       ROWS.value("snmp_rs_stats_update_interval", Types.seconds("0.001", "30"))
           .byDefault(Duration.ofSeconds(5))
           .since("2.3")
-          .meaning("Age of real servers' SNMP counters, seconds.");
+          .meaning("Seconds for which the SNMP counters of real servers are cached.");
 
   /** {@code lvs_sync_daemon}, and the name of its instance in the line. */
   public record SyncLine(SyncDaemon daemon, @Nullable Word instance) {}

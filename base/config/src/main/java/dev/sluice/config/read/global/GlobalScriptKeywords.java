@@ -16,22 +16,22 @@ public final class GlobalScriptKeywords {
   private static final Setting<ScriptCommand> STARTUP_SCRIPT =
       ROWS.value("startup_script", Types.command())
           .absentIsError()
-          .meaning("Run before the daemon's work begins.");
+          .meaning("Script to run when the daemon starts, before anything else.");
 
   private static final Setting<ScriptCommand> SHUTDOWN_SCRIPT =
       ROWS.value("shutdown_script", Types.command())
           .absentIsError()
-          .meaning("Run after the daemon's work ended.");
+          .meaning("Script to run when the daemon stops, after everything else.");
 
   private static final Setting<Duration> STARTUP_SCRIPT_TIMEOUT =
       ROWS.value("startup_script_timeout", Types.seconds("1", "1000"))
           .byDefault(Duration.ofSeconds(10))
-          .meaning("Seconds the script may take.");
+          .meaning("Timeout of the script, in seconds.");
 
   private static final Setting<Duration> SHUTDOWN_SCRIPT_TIMEOUT =
       ROWS.value("shutdown_script_timeout", Types.seconds("1", "1000"))
           .byDefault(Duration.ofSeconds(10))
-          .meaning("Seconds the script may take.");
+          .meaning("Timeout of the script, in seconds.");
 
   public static final Setting<ScriptUser> SCRIPT_USER =
       ROWS.value("script_user", Types.user())

@@ -74,7 +74,7 @@ public final class GlobalVrrpKeywords {
   public static final Setting<Boolean> VRRP_HIGHER_PRIO_SEND_ADVERT =
       ROWS.value("vrrp_higher_prio_send_advert", Types.optionalBool())
           .byDefault(true)
-          .meaning("A MASTER sends one last advert before giving way (keepalived: off).");
+          .meaning("A MASTER sends one last advert before it becomes BACKUP (keepalived: off).");
 
   public static final Setting<Integer> VRRP_DOWN_TIMER_ADVERTS =
       ROWS.value("vrrp_down_timer_adverts", Types.integer(1, 100))
@@ -93,7 +93,7 @@ public final class GlobalVrrpKeywords {
       ROWS.value("vrrp_owner_ignore_adverts", Types.optionalBool())
           .byDefault(false)
           .since("2.3")
-          .meaning("An address owner drops adverts.");
+          .meaning("An address owner (priority 255) ignores the adverts that it receives.");
 
   public static final Setting<Boolean> GLOBAL_V3_CHECKSUM_AS_V2 =
       ROWS.flag("v3_checksum_as_v2")
@@ -109,7 +109,8 @@ public final class GlobalVrrpKeywords {
       ROWS.value("vrrp_delay_after_boot", Types.seconds())
           .byDefault(Duration.ZERO)
           .since("2.3")
-          .meaning("The same, counted from boot; the longer one applies.");
+          .meaning(
+              "Like vrrp_startup_delay, but counted from the machine's boot; the delay that ends later applies.");
 
   public static final Setting<Boolean> VRRP_NOTIFY_PRIORITY_CHANGES =
       ROWS.value("vrrp_notify_priority_changes", Types.optionalBool())
@@ -153,7 +154,7 @@ public final class GlobalVrrpKeywords {
   }
 
   private static final Setting<Boolean> NFTABLES_COUNTERS =
-      ROWS.flag("nftables_counters").meaning("Rules count packets.");
+      ROWS.flag("nftables_counters").meaning("Add packet counters to the firewall rules.");
 
   private static final Setting<String> VMAC_PREFIX =
       VMACS
@@ -230,8 +231,8 @@ public final class GlobalVrrpKeywords {
     args.invalid(
         args.words().get(1),
         "not-multicast",
-        Addresses.text(group) + " is no " + (v4 ? "IPv4" : "IPv6") + " multicast address",
-        Addresses.text(usual) + " is the standard's");
+        Addresses.text(group) + " is not an " + (v4 ? "IPv4" : "IPv6") + " multicast address",
+        Addresses.text(usual) + " is the standard group");
     return null;
   }
 }

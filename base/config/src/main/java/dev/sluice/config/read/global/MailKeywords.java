@@ -47,29 +47,29 @@ public final class MailKeywords {
   private static final Setting<Boolean> SMTP_ALERT_ALL =
       ROWS.value("smtp_alert", Types.optionalBool())
           .standard("unset: checkers on, VRRP off,")
-          .meaning("Mail for checkers and VRRP alike.");
+          .meaning("Send mail for both checkers and VRRP.");
 
   public static final Setting<Boolean> SMTP_ALERT_VRRP =
       ROWS.value("smtp_alert_vrrp", Types.optionalBool())
           .inherits(SMTP_ALERT_ALL)
           .byDefault(false)
           .standard("smtp_alert, else off,")
-          .meaning("Mail for VRRP.");
+          .meaning("Send mail when a VRRP state changes.");
 
   public static final Setting<Boolean> SMTP_ALERT_CHECKER =
       ROWS.value("smtp_alert_checker", Types.optionalBool())
           .inherits(SMTP_ALERT_ALL)
           .byDefault(true)
           .standard("smtp_alert, else on,")
-          .meaning("Mail for checkers.");
+          .meaning("Send mail when a checker changes a state.");
 
   private static final Setting<Boolean> NO_EMAIL_FAULTS =
-      ROWS.flag("no_email_faults").meaning("No mail on FAULT.");
+      ROWS.flag("no_email_faults").meaning("Send no mail when an instance enters FAULT.");
 
   private static final Setting<Boolean> NO_CHECKER_EMAILS =
       ROWS.value("no_checker_emails", Types.optionalBool())
           .byDefault(false)
-          .meaning("No mail when a real server changes.");
+          .meaning("Send no mail when a real server changes state.");
 
   private record Server(String host, int port) {}
 

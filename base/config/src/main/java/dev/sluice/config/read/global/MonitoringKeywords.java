@@ -13,25 +13,25 @@ final class MonitoringKeywords {
   private static final Setting<Boolean> ENABLE_SNMP_VRRP =
       ROWS.flag("enable_snmp_vrrp")
           .alias("enable_snmp_keepalived")
-          .meaning("KEEPALIVED-MIB for VRRP, by AgentX.");
+          .meaning("Serve the VRRP part of KEEPALIVED-MIB through AgentX.");
 
   private static final Setting<Boolean> ENABLE_SNMP_CHECKER =
-      ROWS.flag("enable_snmp_checker").meaning("KEEPALIVED-MIB for checkers.");
+      ROWS.flag("enable_snmp_checker").meaning("Serve the checker part of KEEPALIVED-MIB.");
 
   private static final Setting<Boolean> ENABLE_SNMP_RFC =
-      ROWS.flag("enable_snmp_rfc").meaning("Both RFC MIBs.");
+      ROWS.flag("enable_snmp_rfc").meaning("Serve the VRRP MIBs of both RFC 2787 and RFC 6527.");
 
   private static final Setting<Boolean> ENABLE_SNMP_RFCV2 =
       ROWS.flag("enable_snmp_rfcv2")
           .inherits(ENABLE_SNMP_RFC)
           .standard("")
-          .meaning("The MIB of RFC 2787.");
+          .meaning("Serve the VRRPv2 MIB of RFC 2787.");
 
   private static final Setting<Boolean> ENABLE_SNMP_RFCV3 =
       ROWS.flag("enable_snmp_rfcv3")
           .inherits(ENABLE_SNMP_RFC)
           .standard("")
-          .meaning("The MIB of RFC 6527.");
+          .meaning("Serve the VRRPv3 MIB of RFC 6527.");
 
   private static final Setting<Boolean> ENABLE_TRAPS =
       ROWS.flag("enable_traps").meaning("SNMP traps.");
@@ -42,7 +42,7 @@ final class MonitoringKeywords {
           .meaning("Where the SNMP master agent listens.");
 
   private static final Setting<Boolean> ENABLE_DBUS =
-      ROWS.flag("enable_dbus").meaning("VRRP on the system bus.");
+      ROWS.flag("enable_dbus").meaning("Publish the VRRP instances on the D-Bus system bus.");
 
   private static final Setting<String> DBUS_SERVICE_NAME =
       ROWS.value("dbus_service_name", Types.text("NAME"))

@@ -128,7 +128,7 @@ public final class ProcessKeywords {
               .as(scheduling)
               .meaning(
                   "Keep the process in memory"
-                      + (acts ? "." : "; sluice is one process, which vrrp_no_swap keeps there.")),
+                      + (acts ? "." : "; sluice is one process, so use vrrp_no_swap.")),
           ROWS.value(name + "_rt_priority", new Clamped(1, 99))
               .byDefault(0)
               .standard("off")

@@ -60,7 +60,7 @@ public final class ConnectionSyncBuilder extends BlockValues {
           .absentIsError()
           .since("sluice")
           .meaning(
-              "The port for TCP, and for the UDP records of new connections and copies of adverts; the same on every director.");
+              "The port for TCP, and for the UDP sync datagrams and copies of adverts; the same on every director.");
 
   private static final Setting<Duration> SYNC_WAIT =
       TABLE
@@ -69,7 +69,7 @@ public final class ConnectionSyncBuilder extends BlockValues {
           .absentIsError()
           .since("sluice")
           .meaning(
-              "Longest wait for the peers' connections and for a recheck of dead servers,"
+              "Maximum time to wait for the peers' connections and for a recheck of dead servers,"
                   + " before preempting a MASTER or announcing an address, and after a split brain. While a serving peer's connections keep arriving, the wait to preempt or announce starts again.");
 
   private static final Setting<Boolean> SHARE_CHANGES =

@@ -34,7 +34,8 @@ final class FullNatKeywords {
   static final Setting<Word> LADDR_GROUP_NAME =
       ROWS.value("laddr_group_name", Types.samples(Types.word("NAME"), List.of(), List.of()))
           .since("sluice")
-          .meaning("The same, by the name of a local_address_group.");
+          .meaning(
+              "Like local_address, but takes the addresses from the named local_address_group.");
 
   static final Setting<ClientAddress> PROXY_PROTOCOL =
       ROWS.value(

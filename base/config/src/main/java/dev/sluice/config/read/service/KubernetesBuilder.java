@@ -47,7 +47,7 @@ public final class KubernetesBuilder extends BlockValues {
           .absentIsError()
           .since("sluice")
           .meaning(
-              "The vrrp_instance that holds the addresses of Services, or the block announce.");
+              "The vrrp_instance that holds the addresses of Services, or the announce block.");
 
   private static final Setting<Pool> POOL =
       TABLE
@@ -108,7 +108,7 @@ public final class KubernetesBuilder extends BlockValues {
           .standard("as in a virtual_server")
           .absentIsError()
           .since("sluice")
-          .meaning("The addresses of this machine from which full NAT sends; may be repeated.");
+          .meaning("The source addresses that full NAT uses on this machine; may be repeated.");
 
   private static final Setting<Duration> CHECK_INTERVAL =
       TABLE
@@ -132,7 +132,7 @@ public final class KubernetesBuilder extends BlockValues {
           .value("connection_log", AbsoluteFile.CONNECTION_LOG)
           .absentIsError()
           .since("sluice")
-          .meaning("Gets a line of JSON for each new connection of any Service.");
+          .meaning("File that gets a line of JSON for each new connection of any Service.");
 
   private static final String ANNOUNCE = "announce";
 
@@ -173,7 +173,7 @@ public final class KubernetesBuilder extends BlockValues {
     }
     if (announces() && !hasAnnounce) {
       return leftOut(
-          context, carrier.at(), "there is no block announce", "add one; it may be empty");
+          context, carrier.at(), "there is no announce block", "add one; it may be empty");
     }
     if (!announces() && !instances.contains(carrier.text())) {
       return leftOut(
@@ -237,7 +237,7 @@ public final class KubernetesBuilder extends BlockValues {
       Context context, TextSpan at, String message, String remedy) {
     context
         .diagnostics()
-        .error(at, "kubernetes", message, "the block kubernetes is left out", remedy);
+        .error(at, "kubernetes", message, "the kubernetes block is left out", remedy);
     return null;
   }
 
@@ -296,7 +296,7 @@ public final class KubernetesBuilder extends BlockValues {
               "not-a-range",
               "'"
                   + word.text()
-                  + "' is no range of addresses for Services, so the pool is left out",
+                  + "' is not a range of addresses for Services, so the pool is left out",
               "192.0.2.100-192.0.2.199, 192.0.2.128/26 or 2001:db8::100/120; then on_request, interface NAME or namespaces NAME…");
           return null;
         }

@@ -49,7 +49,7 @@ final class LimitKeywords {
               "What happens to connections whose server was removed or died: packets are"
                   + " dropped until the entry expires, the client is reset, or another server is"
                   + " chosen. graceful, the default in a cluster, resets clients unless their server"
-                  + " only refuses new connections. With it and by default no client is reset while all servers are down, because"
+                  + " only refuses new connections. With graceful, and by default, no client is reset while all servers are down, because"
                   + " they may come back.");
 
   private static final Setting<Integer> MAX_NEW_CONNECTIONS =
@@ -81,7 +81,8 @@ final class LimitKeywords {
       ROWS.value("connection_log", AbsoluteFile.CONNECTION_LOG)
           .absentIsError()
           .since("sluice")
-          .meaning("Gets a line of JSON for each new connection. Services may share a file.");
+          .meaning(
+              "File that gets a line of JSON for each new connection. Services may share a file.");
 
   private static final Setting<Integer> DRAIN_IDLE =
       ROWS.value("drain_idle", Types.integer(1, 2_678_400))
@@ -89,7 +90,7 @@ final class LimitKeywords {
           .since("sluice")
           .fromOutside()
           .meaning(
-              "Seconds without any packet after which a drained server counts as empty. Its remaining connections are idle, or have ended unseen; they are not reset.");
+              "Seconds without any packet after which a drained server counts as empty. Its remaining connections are idle, or were closed without the director seeing it; they are not reset.");
 
   private static final Setting<Boolean> DRAIN_UDP =
       ROWS.value("drain_udp", Types.optionalBool())
@@ -98,7 +99,7 @@ final class LimitKeywords {
           .since("sluice")
           .fromOutside()
           .meaning(
-              "UDP flows stay with a drained server until they end, as QUIC needs. Without it, the XDP plane moves them to another server at once.");
+              "UDP flows stay with a drained server until they end, as QUIC needs. Without it, the eBPF plane moves them to another server at once.");
 
   private static final Setting<List<Net>> ALLOW =
       ROWS.value("allow", new Networks())

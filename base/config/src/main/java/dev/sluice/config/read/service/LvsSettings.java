@@ -65,7 +65,7 @@ final class LvsSettings {
           new Inert("sync_refresh_period", "", SYNC),
           new Inert("sync_retries", "", SYNC),
           new Inert("sync_persist_mode", "", SYNC),
-          new Inert("sync_ports", "", "all ports that a kernel may send to are heard"),
+          new Inert("sync_ports", "", "sluice listens on all ports that a kernel may send to"),
           new Inert("sync_qlen_max", "", SYNC),
           new Inert("sync_sock_size", "", SYNC),
           new Inert("conn_lfactor", "", FIXED),
@@ -77,7 +77,7 @@ final class LvsSettings {
   static final String MEANING =
       "The kernel's net.ipv4.vs.* by their names, and ipvsadm --set's timeouts in seconds: "
           + String.join(", ", KNOWN.stream().map(Known::name).toList())
-          + ". The last four are our own: attach_last 1 runs the plane behind other tcx programs,"
+          + ". The last four are sluice only: attach_last 1 runs the plane behind other tcx programs,"
           + " so that they can filter its packets; ipvs_order 1 schedules from the newest server to the"
           + " oldest instead of in the declared order; udp_is_inactive 1 does not count UDP as"
           + " load; these two take effect at the next start of the daemon. connections is the size of"
@@ -174,7 +174,7 @@ final class LvsSettings {
           .info(
               name.at(),
               "no-effect",
-              "'" + name.text() + "' has no effect on the XDP plane: " + known.reason(),
+              "'" + name.text() + "' has no effect on the eBPF plane: " + known.reason(),
               "",
               "");
     }

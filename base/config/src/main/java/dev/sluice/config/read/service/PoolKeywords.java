@@ -42,13 +42,15 @@ final class PoolKeywords {
       ROWS.value("hysteresis", Types.integer(0, Integer.MAX_VALUE))
           .byDefault(0)
           .fromOutside()
-          .meaning("Distance from the quorum at which it is lost and regained.");
+          .meaning(
+              "The service goes down below quorum minus this value, and comes back up at quorum plus this value.");
 
   static final Setting<ScriptCommand> QUORUM_UP =
-      ROWS.value("quorum_up", Types.command()).meaning("Run when the quorum is regained.");
+      ROWS.value("quorum_up", Types.command())
+          .meaning("Script to run when the quorum is regained.");
 
   static final Setting<ScriptCommand> QUORUM_DOWN =
-      ROWS.value("quorum_down", Types.command()).meaning("Run when the quorum is lost.");
+      ROWS.value("quorum_down", Types.command()).meaning("Script to run when the quorum is lost.");
 
   static final Setting<Sorry> SORRY_SERVER =
       ROWS.value("sorry_server", Types.address(), PoolKeywords::sorry)
@@ -58,7 +60,8 @@ final class PoolKeywords {
   private static final Setting<Boolean> SORRY_SERVER_INHIBIT =
       ROWS.flag("sorry_server_inhibit", PoolKeywords::inhibit)
           .fromOutside()
-          .meaning("Weight 0 instead of removal when the sorry server leaves.");
+          .meaning(
+              "When the sorry server is no longer needed, set its weight to 0 instead of removing it.");
 
   static final Setting<LbKind.Value> SORRY_SERVER_LVS_METHOD =
       ROWS.value("sorry_server_lvs_method", new LbKind())

@@ -52,7 +52,7 @@ final class PoolPolicyKeywords {
           .fromOutside()
           .meaning(
               "TCP: a failed handshake goes to another server and triggers the checks. A server"
-                  + " that fails them is paused until their verdict. Not with lb_algo fo.");
+                  + " that fails them is paused until the checks have decided whether it is down. Not with lb_algo fo.");
 
   private static final Setting<Integer> PASSIVE_CHECK =
       ROWS.value("passive_check", Types.integer(0, 1_000_000))
@@ -60,8 +60,7 @@ final class PoolPolicyKeywords {
           .since("sluice")
           .fromOutside()
           .meaning(
-              "Pause a server, whatever its checks say, if it establishes no connection while the"
-                  + " others would have established this many; 0: never. Not with lb_algo fo.");
+              "Pause a server, whatever its checks say, if none of its new connections succeeds during a time in which this many should have, judging by the other servers; 0: never. Not with lb_algo fo.");
 
   private PoolPolicyKeywords() {}
 

@@ -127,9 +127,11 @@ final class RealServerCompletion {
       diagnostics.error(
           r.at,
           "address-family",
-          "real_server " + Addresses.text(r.address) + " is not of the family of its service",
+          "real_server "
+              + Addresses.text(r.address)
+              + " has a different address family from its service",
           "it is left out",
-          "only lb_kind FNAT and TUN can cross families");
+          "only lb_kind FNAT and TUN can mix IPv4 and IPv6");
       return null;
     }
     LinkLocalLint.lint(diagnostics, r.at, "real_server", r.address);
@@ -150,7 +152,7 @@ final class RealServerCompletion {
           r.at,
           "fwmark-port",
           "with an fwmark service and " + method + " a real server has no port",
-          "the port is cleared",
+          "the port is ignored",
           "");
       port = 0;
     } else if (b.head instanceof VirtualServerBuilder.Head.Group && direct && port != 0) {

@@ -43,7 +43,7 @@ final class RealServerKeywords {
           .since("sluice")
           .fromOutside()
           .meaning(
-              "Shown beside its address, and accepted in its place. A name selects all servers that have it.");
+              "A name that output shows beside the address, and that commands accept instead of the address. A name selects all servers that have it.");
 
   static final Setting<Integer> SERVER_WEIGHT =
       TABLE
@@ -51,7 +51,7 @@ final class RealServerKeywords {
           .inherits(SERVICE_WEIGHT)
           .standard("1")
           .fromOutside()
-          .meaning("Its share of new connections; 0: none.");
+          .meaning("The server's share of new connections; 0: none.");
 
   static final Setting<LbKind.Value> LVS_METHOD =
       TABLE
@@ -68,7 +68,7 @@ final class RealServerKeywords {
           .standard("the virtual server's")
           .fromOutside()
           .meaning(
-              "While it is down it stays with weight 0, and keeps established TCP connections.");
+              "While the server is down, it stays in the service with weight 0, and keeps established TCP connections.");
 
   private static final Setting<Integer> UTHRESHOLD =
       TABLE
@@ -76,7 +76,7 @@ final class RealServerKeywords {
           .byDefault(0)
           .fromOutside()
           .meaning(
-              "It gets no new connections once it has this many. Closed ones count until they expire, by default for up to 120 s. 0: no limit.");
+              "The server gets no new connections once it has this many. Closed connections count until they expire, by default for up to 120 s. 0: no limit.");
 
   private static final Setting<Integer> LTHRESHOLD =
       TABLE
@@ -84,13 +84,15 @@ final class RealServerKeywords {
           .byDefault(0)
           .fromOutside()
           .meaning(
-              "Connections below which it gets new ones again; 0: three quarters of uthreshold.");
+              "The server gets new connections again when it has fewer than this many; 0: three quarters of uthreshold.");
 
   static final Setting<ScriptCommand> NOTIFY_UP =
-      TABLE.value("notify_up", Types.command()).meaning("Run when it comes up.");
+      TABLE.value("notify_up", Types.command()).meaning("Script to run when the server comes up.");
 
   static final Setting<ScriptCommand> NOTIFY_DOWN =
-      TABLE.value("notify_down", Types.command()).meaning("Run when it goes down.");
+      TABLE
+          .value("notify_down", Types.command())
+          .meaning("Script to run when the server goes down.");
 
   static {
     TABLE.add(PaceKeywords.OF_SERVER);
@@ -102,7 +104,7 @@ final class RealServerKeywords {
           .inherits(SERVICE_SMTP_ALERT)
           .standard("")
           .fromOutside()
-          .meaning("Mail when it changes.");
+          .meaning("Send mail when the server changes state.");
 
   private static final Setting<String> SERVER_SNMP_NAME =
       TABLE.value("snmp_name", Types.text("NAME")).fromOutside().meaning("Name for SNMP.");

@@ -77,7 +77,7 @@ final class ServiceKeywords {
           .inherits(SMTP_ALERT_CHECKER)
           .standard("")
           .fromOutside()
-          .meaning("Mail when a real server changes.");
+          .meaning("Send mail when a real server changes state.");
 
   static final Setting<String> SERVICE_SNMP_NAME =
       ROWS.value("snmp_name", Types.text("NAME")).fromOutside().meaning("Name for SNMP.");
@@ -87,7 +87,7 @@ final class ServiceKeywords {
           .since("sluice")
           .fromOutside()
           .meaning(
-              "Shown beside its address, and accepted in its place. A name selects all services that have it.");
+              "A name that output shows beside the address, and that commands accept instead of the address. A name selects all services that have it.");
 
   static final Setting<Boolean> AUTO_CHECK =
       ROWS.value("auto_check", Types.optionalBool())

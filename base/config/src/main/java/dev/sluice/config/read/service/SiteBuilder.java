@@ -57,7 +57,8 @@ public final class SiteBuilder extends BlockValues {
           .value("health_file", new AbsoluteFile("health_file", "/run/sluice-health"))
           .absentIsError()
           .since("sluice")
-          .meaning("Gets a line for each address, UP or DOWN, as gdnsd's extfile reads it.");
+          .meaning(
+              "File that gets a line for each address, UP or DOWN, as gdnsd's extfile reads it.");
 
   SiteBuilder(String name, TextSpan at) {
     super(null, name, at);

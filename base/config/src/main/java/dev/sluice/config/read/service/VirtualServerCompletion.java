@@ -187,7 +187,7 @@ public final class VirtualServerCompletion {
           "loopback-service",
           "virtual_server "
               + b.label()
-              + ": programs of this machine ask it from a loopback address, which no other machine"
+              + ": local programs connect to it from a loopback address, which no other machine"
               + " can answer",
           "real servers elsewhere serve nobody, as with IPVS",
           "another address of this machine, for instance one of its own on lo: ip addr add"
@@ -235,7 +235,7 @@ public final class VirtualServerCompletion {
     ForwardingMethod method = b.get(LB_KIND).method();
     var fullNat = new FullNatCompletion(config, context, b);
     if (b.get(OPS) && front.addresses() && b.get(PROTOCOL) != Protocol.UDP) {
-      diagnostics.error(b.at(OPS), "ops", "one packet scheduling is for UDP", "ops is cleared", "");
+      diagnostics.error(b.at(OPS), "ops", "one packet scheduling is for UDP", "ops is ignored", "");
       b.set(OPS, false);
     }
     if (b.get(HA_SUSPEND) && front.marks()) {
@@ -243,7 +243,7 @@ public final class VirtualServerCompletion {
           b.at(HA_SUSPEND),
           "ha-suspend",
           "ha_suspend has no meaning with fwmark",
-          "it is cleared",
+          "it is ignored",
           "");
       b.set(HA_SUSPEND, false);
     }
@@ -340,9 +340,9 @@ public final class VirtualServerCompletion {
           "address-family",
           "sorry_server "
               + Addresses.text(sorry.address())
-              + " is not of the family of its service",
+              + " has a different address family from its service",
           "it is left out",
-          "only lb_kind FNAT and TUN can cross families");
+          "only lb_kind FNAT and TUN can mix IPv4 and IPv6");
       return null;
     }
     LinkLocalLint.lint(diagnostics, sorry.at(), "sorry_server", sorry.address());

@@ -48,7 +48,7 @@ final class VirtualServerGroups {
           word,
           "'" + text + "' is not an address or range of a virtual_server_group",
           VirtualServerTable.TABLE.find(text) != null
-              ? "'" + text + "' belongs into: virtual_server group " + group.name + " {"
+              ? "'" + text + "' belongs in: virtual_server group " + group.name + " {"
               : "ADDRESS, ADDRESS-LAST or ADDRESS/LENGTH, then a port; or fwmark NUMBER");
     }
     int slash = text.indexOf('/');
@@ -71,10 +71,10 @@ final class VirtualServerGroups {
         return dropped(
             args,
             word,
-            "'" + text + "' is not how a network begins",
-            "one address has no length here: "
+            "'" + text + "' is not a valid network address",
+            "write a single address without a prefix length: "
                 + text.substring(0, slash)
-                + "; a network begins like 10.0.0.0/24");
+                + "; write a network like 10.0.0.0/24");
       }
     }
     Integer port = ServiceSyntax.port(args, "the line is skipped");

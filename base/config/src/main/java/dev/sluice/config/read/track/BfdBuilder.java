@@ -80,7 +80,7 @@ public final class BfdBuilder extends TrackerBuilder {
       TABLE
           .value("weight", Types.weight(253))
           .byDefault(new Types.Weight(0, false))
-          .meaning("Added to the priority; 0: a FAULT.");
+          .meaning("Added to the priority; with 0, a failure puts the instance into FAULT.");
 
   private static final Setting<Boolean> FOR_VRRP =
       TABLE.flag("vrrp").meaning("Report the session's state to VRRP.");

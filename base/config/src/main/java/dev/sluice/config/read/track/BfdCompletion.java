@@ -38,7 +38,7 @@ public final class BfdCompletion {
         diagnostics.error(
             b.endAt(SOURCE_IP),
             "address-family",
-            "source_ip is not of the family of neighbor_ip",
+            "source_ip has a different address family from neighbor_ip",
             "bfd_instance " + b.name + " is left out",
             "");
         continue;
@@ -54,7 +54,7 @@ public final class BfdCompletion {
         diagnostics.error(
             b.at,
             "duplicate",
-            "bfd_instance " + b.name + " has the same ends as " + other,
+            "bfd_instance " + b.name + " has the same endpoints as " + other,
             "it is left out",
             "");
         continue;

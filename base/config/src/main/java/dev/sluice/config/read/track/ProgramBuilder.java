@@ -57,7 +57,7 @@ public final class ProgramBuilder extends TrackerBuilder {
           .byDefault(new Types.Weight(-100, false))
           .since("sluice")
           .meaning(
-              "Added to the priority while it is up (positive) or down (negative); 0: a FAULT.");
+              "Added to the priority while it is up (positive) or down (negative); with 0, a failure puts the instance into FAULT.");
 
   static {
     CheckerTables.ofProgram(TABLE, (b, check) -> b.checks.add(check));

@@ -44,7 +44,7 @@ public final class TrackProcessBuilder extends TrackerBuilder {
       TABLE
           .value("weight", Types.weight(254))
           .byDefault(new Types.Weight(0, false))
-          .meaning("Added to the priority; 0: a FAULT.");
+          .meaning("Added to the priority; with 0, a failure puts the instance into FAULT.");
 
   private static final Setting<Integer> QUORUM_MIN =
       TABLE

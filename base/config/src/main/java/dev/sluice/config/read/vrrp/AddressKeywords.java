@@ -90,7 +90,7 @@ final class AddressKeywords {
           .error(
               parsed.word().at(),
               "address-family",
-              parsed.word().text() + " is not of the family of the first address",
+              parsed.word().text() + " has a different address family from the first address",
               "it is ignored",
               "put it into virtual_ipaddress_excluded, or into an instance of its own");
       return;

@@ -53,7 +53,7 @@ final class ElectionKeywords {
   static {
     ROWS.value("no_accept", Types.flag(false))
         .sameAs(ACCEPT)
-        .meaning("Drop packets to the addresses unless owner.");
+        .meaning("Drop packets to the virtual addresses, unless this router is the address owner.");
   }
 
   private static final Setting<Boolean> LOWER_PRIO_NO_ADVERT =
@@ -64,7 +64,7 @@ final class ElectionKeywords {
   private static final Setting<Boolean> HIGHER_PRIO_SEND_ADVERT =
       ROWS.value("higher_prio_send_advert", Types.optionalBool())
           .inherits(VRRP_HIGHER_PRIO_SEND_ADVERT)
-          .meaning("As MASTER, send one last advert before giving way.");
+          .meaning("As MASTER, send one last advert before becoming BACKUP.");
 
   static final Setting<Boolean> FAST_RELEASE =
       ROWS.value("fast_release", Types.optionalBool())
@@ -87,7 +87,7 @@ final class ElectionKeywords {
           .byDefault(false)
           .since("sluice")
           .meaning(
-              "As MASTER, give way to a backup that has the quorum which a service has lost here. Needs connection_sync.");
+              "As MASTER, release the VIPs when a service has lost its quorum here and a backup still has it. Needs connection_sync.");
 
   private static final Setting<Boolean> NOPREEMPT_STRICT =
       ROWS.flag("nopreempt_strict")
@@ -100,7 +100,7 @@ final class ElectionKeywords {
       ROWS.value("owner_ignore_adverts", Types.optionalBool())
           .inherits(VRRP_OWNER_IGNORE_ADVERTS)
           .since("2.3")
-          .meaning("An address owner drops adverts.");
+          .meaning("An address owner (priority 255) ignores the adverts that it receives.");
 
   static final Setting<Boolean> SKIP_CHECK_ADV_ADDR =
       ROWS.value("skip_check_adv_addr", Types.optionalBool())

@@ -34,27 +34,28 @@ final class GarpKeywords {
   private static final Setting<Integer> GARP_MASTER_REPEAT =
       ROWS.value("garp_master_repeat", GlobalGarpKeywords.PACKETS)
           .inherits(VRRP_GARP_MASTER_REPEAT)
-          .meaning("Packets per burst.");
+          .meaning("Gratuitous ARP packets per burst.");
 
   private static final Setting<Duration> GARP_MASTER_REFRESH =
       ROWS.value("garp_master_refresh", Types.secondsUpToAYear("0"))
           .inherits(VRRP_GARP_MASTER_REFRESH)
-          .meaning("Seconds between refreshing bursts; 0: none.");
+          .meaning("Seconds between periodic bursts of gratuitous ARP while MASTER; 0: none.");
 
   private static final Setting<Integer> GARP_MASTER_REFRESH_REPEAT =
       ROWS.value("garp_master_refresh_repeat", GlobalGarpKeywords.PACKETS)
           .inherits(VRRP_GARP_MASTER_REFRESH_REPEAT)
-          .meaning("Packets of a refreshing burst.");
+          .meaning("Gratuitous ARP packets per periodic burst.");
 
   private static final Setting<Duration> GARP_LOWER_PRIO_DELAY =
       ROWS.value("garp_lower_prio_delay", Types.seconds())
           .inherits(VRRP_GARP_LOWER_PRIO_DELAY)
-          .meaning("Second burst after an advert of lower priority.");
+          .meaning(
+              "Seconds until the second burst of gratuitous ARP after a lower-priority advert is received.");
 
   private static final Setting<Integer> GARP_LOWER_PRIO_REPEAT =
       ROWS.value("garp_lower_prio_repeat", Types.integer(0, Integer.MAX_VALUE))
           .inherits(VRRP_GARP_LOWER_PRIO_REPEAT)
-          .meaning("Packets at once after an advert of lower priority.");
+          .meaning("Gratuitous ARP packets per burst after a lower-priority advert is received.");
 
   static final Setting<AllAndSeconds.Value> GARP_EXTRA_IF =
       ROWS.value("garp_extra_if", new AllAndSeconds(0), GarpKeywords::extra)

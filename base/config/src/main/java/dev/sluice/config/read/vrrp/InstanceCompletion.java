@@ -234,7 +234,7 @@ final class InstanceCompletion {
         diagnostics.error(
             word.at(),
             "address-family",
-            "peer " + word.text() + " is not of the family of the instance",
+            "peer " + word.text() + " has a different address family from the instance",
             "it is skipped",
             "");
       } else if (!seen.add(peer.address())) {
@@ -278,7 +278,7 @@ final class InstanceCompletion {
           b.at(NOPREEMPT),
           "nopreempt-owner",
           "nopreempt cannot be combined with priority 255",
-          "nopreempt is cleared",
+          "nopreempt is ignored",
           "");
       return false;
     }
@@ -287,7 +287,7 @@ final class InstanceCompletion {
           b.at(NOPREEMPT),
           "nopreempt-master",
           "nopreempt does not work with state MASTER",
-          "nopreempt is cleared",
+          "nopreempt is ignored",
           "write state BACKUP on all routers: the one with the highest priority wins the first"
               + " election");
       return false;
@@ -309,7 +309,7 @@ final class InstanceCompletion {
         b.lineAt(PREEMPT_DELAY),
         "preempt-delay",
         "preempt_delay cannot be combined with " + reason,
-        "it is cleared");
+        "it is ignored");
     return Duration.ZERO;
   }
 
@@ -320,7 +320,7 @@ final class InstanceCompletion {
           b.at,
           "strict",
           "accept cannot be combined with version 2 in strict mode",
-          "it is cleared");
+          "it is ignored");
       accept = false;
     }
 
@@ -333,7 +333,7 @@ final class InstanceCompletion {
           b.lineAt(TIMER_EXPIRED_BACKUP),
           "timer-expired",
           "timer_expired_backup needs nopreempt",
-          "it is cleared");
+          "it is ignored");
       return 0;
     }
     return b.get(TIMER_EXPIRED_BACKUP);
@@ -348,7 +348,7 @@ final class InstanceCompletion {
           b.lineAt(OWNER_IGNORE_ADVERTS),
           "owner-only",
           "owner_ignore_adverts is for priority 255",
-          "it is cleared");
+          "it is ignored");
       return false;
     }
     return b.get(OWNER_IGNORE_ADVERTS);
@@ -365,7 +365,7 @@ final class InstanceCompletion {
           b.at(VMAC_XMIT_BASE),
           "strict",
           "vmac_xmit_base cannot be combined with strict mode",
-          "it is cleared");
+          "it is ignored");
       onBase = false;
     }
     if (!onBase && b.unicastAt != null && b.has(USE_VMAC)) {
@@ -382,8 +382,8 @@ final class InstanceCompletion {
       corrected(
           b.at,
           "strict",
-          "a MAC address of one's own cannot be combined with strict mode",
-          "the group's is used");
+          "a custom MAC address cannot be combined with strict mode",
+          "the standard VRRP MAC address is used");
       mac = null;
     }
     String name = value.name();
@@ -462,7 +462,7 @@ final class InstanceCompletion {
       corrected(
           b.endAt(MCAST_DST_IP),
           "address-family",
-          "mcast_dst_ip is not of the family of the instance",
+          "mcast_dst_ip has a different address family from the instance",
           "it is ignored");
       return standard;
     }

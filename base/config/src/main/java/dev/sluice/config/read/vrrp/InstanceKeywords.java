@@ -104,7 +104,7 @@ public final class InstanceKeywords {
     Word word = args.words().get(1);
     if (name.equals("lo")) {
       args.invalid(
-          word, "loopback", "the loopback interface is no VRF", "'ip vrf show' lists them");
+          word, "loopback", "the loopback interface is not a VRF", "'ip vrf show' lists them");
       return null;
     }
     if (b.has(VRF)) {

@@ -88,7 +88,7 @@ final class InstanceRequirements {
           "no-address",
           b.at,
           "instance " + b.name + context.hasNo(b, "virtual_ipaddress"),
-          needed ? "the daemon does not start" : "it runs without",
+          needed ? "the daemon does not start" : "the instance runs without a virtual address",
           "virtual_ipaddress { ADDRESS/LENGTH }");
       return !needed;
     }

@@ -25,16 +25,16 @@ final class NotifyKeywords {
   static final Block<Values> ROWS = Block.part();
 
   static final Setting<ScriptCommand> NOTIFY_MASTER =
-      script("notify_master").meaning("Run on becoming MASTER.");
+      script("notify_master").meaning("Script to run on becoming MASTER.");
 
   static final Setting<ScriptCommand> NOTIFY_BACKUP =
-      script("notify_backup").meaning("Run on becoming BACKUP.");
+      script("notify_backup").meaning("Script to run on becoming BACKUP.");
 
   static final Setting<ScriptCommand> NOTIFY_FAULT =
-      script("notify_fault").meaning("Run on becoming FAULT.");
+      script("notify_fault").meaning("Script to run on becoming FAULT.");
 
   static final Setting<ScriptCommand> NOTIFY_STOP =
-      script("notify_stop").meaning("Run when the daemon stops.");
+      script("notify_stop").meaning("Script to run when the daemon stops.");
 
   private static final Setting<Optional<ScriptCommand>> NOTIFY_DELETED =
       ROWS.value(
@@ -45,18 +45,18 @@ final class NotifyKeywords {
           .once(ONE_SCRIPT)
           .secret(Secrecy.ARGUMENTS)
           .meaning(
-              "Run when the interface is deleted, or a reload removes the instance. Even"
+              "Script to run when the interface is deleted, or a reload removes the instance. Even"
                   + " without a command, it makes notify and the pipes report DELETED instead of"
                   + " FAULT.");
 
   static final Setting<ScriptCommand> NOTIFY =
       script("notify")
           .meaning(
-              "Run at every change of state, with INSTANCE, name, state and priority appended.");
+              "Script to run at every change of state, with INSTANCE, name, state and priority appended.");
 
   private static final Setting<ScriptCommand> NOTIFY_MASTER_RX_LOWER_PRI =
       script("notify_master_rx_lower_pri")
-          .meaning("Run when a MASTER receives an advert with a lower priority.");
+          .meaning("Script to run when a MASTER receives an advert with a lower priority.");
 
   static final Setting<Boolean> NOTIFY_PRIORITY_CHANGES =
       ROWS.value("notify_priority_changes", Types.optionalBool())
@@ -66,7 +66,7 @@ final class NotifyKeywords {
   static final Setting<Boolean> SMTP_ALERT =
       ROWS.value("smtp_alert", Types.optionalBool())
           .inherits(SMTP_ALERT_VRRP)
-          .meaning("Mail at a change of state.");
+          .meaning("Send mail when the state changes.");
 
   private NotifyKeywords() {}
 

@@ -35,14 +35,14 @@ public final class SyncGroupKeywords {
           .meaning("Weighted trackers of the members still apply.");
 
   static {
-    TABLE.again(NOTIFY_MASTER).meaning("Run when the group becomes MASTER.");
-    TABLE.again(NOTIFY_BACKUP).meaning("Run when the group becomes BACKUP.");
-    TABLE.again(NOTIFY_FAULT).meaning("Run when the group becomes FAULT.");
+    TABLE.again(NOTIFY_MASTER).meaning("Script to run when the group becomes MASTER.");
+    TABLE.again(NOTIFY_BACKUP).meaning("Script to run when the group becomes BACKUP.");
+    TABLE.again(NOTIFY_FAULT).meaning("Script to run when the group becomes FAULT.");
     TABLE.again(NOTIFY_STOP);
     TABLE
         .again(NOTIFY)
-        .meaning("Run at every change of state, with GROUP, name, state and 0 appended.");
-    TABLE.again(SMTP_ALERT).standard("").meaning("Mail when the group changes its state.");
+        .meaning("Script to run at every change of state, with GROUP, name, state and 0 appended.");
+    TABLE.again(SMTP_ALERT).standard("").meaning("Send mail when the group changes its state.");
     TABLE.again(NOTIFY_PRIORITY_CHANGES).standard("");
     TABLE
         .flag("global_tracking")

@@ -53,7 +53,7 @@ class FileNumberTest {
     assertThat(FileNumber.of("/f", "-20.0").evidence())
         .isEqualTo("/f holds '-20.0', which counts as -20");
     assertThat(FileNumber.of("/f", "up").evidence())
-        .isEqualTo("/f holds 'up', no number, which counts as 0");
+        .isEqualTo("/f holds 'up', which is not a number and counts as 0");
     assertThat(FileNumber.absent("/f").value()).isZero();
   }
 }

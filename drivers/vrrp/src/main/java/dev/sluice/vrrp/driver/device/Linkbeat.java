@@ -57,7 +57,7 @@ final class Linkbeat implements AutoCloseable {
       }
     } catch (SyscallException e) {
       listener.on(
-          new VrrpEvent.Warning("", "carriers are not polled (linkbeat): " + e.getMessage()));
+          new VrrpEvent.Warning("", "the link state is not polled (linkbeat): " + e.getMessage()));
     }
   }
 

@@ -118,8 +118,7 @@ public final class MachineSubnets {
                   + subnet.length()
                   + " on "
                   + interfaces.name(subnet.ifindex())
-                  + " was running out or gone, as after an earlier version of sluice; it is"
-                  + " restored"));
+                  + " was about to expire or was missing, which an earlier version of sluice can cause; it was restored"));
     }
   }
 }

@@ -64,7 +64,7 @@ public final class ObjectKeeper {
 
   static final Why REPAIR = new Why("put back", true);
   private static final Why RELOAD = new Why("no_track, set again by the reload", true);
-  static final Why INTERFACE_THERE = new Why("its interface is there", true);
+  static final Why INTERFACE_THERE = new Why("its interface exists", true);
 
   /** A key to look at again. */
   private record Later(long atNanos, KernelObject.Key key) {}

@@ -78,7 +78,11 @@ public final class RecordedPaths {
     title = "sluice routes 1 " + boot + " " + NetworkNamespace.currentInode();
     file =
         StateFile.runtime(
-            path, "notes of virtual routes and rules", "rw-r--r--", Checksum.SECOND_LINE, disk);
+            path,
+            "records of the virtual routes and rules",
+            "rw-r--r--",
+            Checksum.SECOND_LINE,
+            disk);
     retry = loop.timer(this::retry);
     Map<Entry, String> recorded = file.load(this::parse).orElse(null);
     if (recorded != null) {

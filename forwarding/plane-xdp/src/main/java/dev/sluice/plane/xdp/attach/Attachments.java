@@ -376,7 +376,7 @@ public final class Attachments implements AutoCloseable {
         refusals.add(hook.label() + " was refused: " + HookRefusal.words(e, hook, link));
       }
     }
-    return "packets are lost that need fragments, or leave by devices without XDP: "
+    return "packets that need fragmentation, or that leave through a device without XDP, are lost: "
         + String.join("; ", refusals);
   }
 
@@ -387,7 +387,7 @@ public final class Attachments implements AutoCloseable {
         ? List.of()
         : List.of(
             HookRefusal.described(other)
-                + " has its packets first (ip -d link show "
+                + " receives the packets before sluice (ip -d link show "
                 + link.name()
                 + ")");
   }

@@ -34,7 +34,7 @@ final class HookRefusal {
   private static String ofDriver(int errno, Link link) {
     String name = Errno.name(errno);
     if (link.mtu() > ORDINARY_MTU || errno == Errno.ERANGE) {
-      return "the driver answers %s, as many do with an MTU of %d; if that is it, 'ip link set dev %s mtu %d' helps, and belongs in the saved network configuration"
+      return "the driver answers %s, as many do with an MTU of %d; if the MTU is the cause, 'ip link set dev %s mtu %d' helps, and belongs in the saved network configuration"
           .formatted(name, link.mtu(), link.name(), ORDINARY_MTU);
     }
     return errno == Errno.EOPNOTSUPP

@@ -38,7 +38,7 @@ final class LocalTraffic implements AutoCloseable {
   static final String LINK = HookLinks.LINK + "local-";
 
   private static final int LOOPBACK = 1;
-  private static final String REASON = "programs of this machine that ask a service with NAT";
+  private static final String REASON = "local programs that connect to a NAT service";
   private static final String ACCEPT = "net.ipv4.conf.lo.accept_local";
 
   private final PlaneMaps maps;

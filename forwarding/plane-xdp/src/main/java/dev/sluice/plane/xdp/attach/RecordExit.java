@@ -39,7 +39,7 @@ final class RecordExit implements AutoCloseable {
         refused = true;
         LOG.log(
             System.Logger.Level.WARNING,
-            "the peers get no records of new connections: {0}",
+            "the peers get no sync datagrams for new connections: {0}",
             e.getMessage());
       }
     }

@@ -29,8 +29,7 @@ public final class SynProxies {
 
   private static final Diagnosis NO_TIMESTAMPS =
       new Diagnosis(
-          "the SYN proxy promises clients TCP timestamps, so strict clients hang at servers that"
-              + " send none",
+          "the SYN proxy negotiates TCP timestamps with clients, so strict clients hang if a server sends none",
           "on these servers: sysctl net.ipv4.tcp_timestamps=1; or remove syn_proxy");
 
   private final PlaneMaps maps;
@@ -182,7 +181,7 @@ public final class SynProxies {
       }
       if (real.method() == ForwardingMethod.NAT
           && tables.ipsec().rules().mayDemand(null, real.key().address(), 0)) {
-        return "an IPsec policy demands encryption on the way to " + real.key();
+        return "an IPsec policy requires encryption on the route to " + real.key();
       }
     }
     return isLoaded() ? null : "this kernel makes no SYN cookies for it (Linux 6.0 and later do)";

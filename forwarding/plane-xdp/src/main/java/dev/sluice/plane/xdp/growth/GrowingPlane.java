@@ -281,7 +281,7 @@ final class GrowingPlane implements Plane {
   private static void tell(Throwable refusal) {
     LOG.log(
         System.Logger.Level.WARNING,
-        "the plane should grow, but could not: {0}",
+        "the tables of the forwarding plane could not be enlarged: {0}",
         refusal.getMessage());
   }
 

@@ -37,7 +37,7 @@ public enum Machine {
       case "aarch64" -> ARM64;
       default ->
           throw new PlaneException(
-              "the XDP plane runs on x86-64 and arm64, and this machine is "
+              "the eBPF plane runs on x86-64 and arm64, and this machine is "
                   + architecture
                   + ": use one of those, --plane ipvs, or --plane none for VRRP and checks alone");
     };

@@ -427,7 +427,7 @@ public final class PlaneMaps implements AutoCloseable {
         BpfMap map = BpfMap.adopt(fd.getAsInt());
         found.put(shape.name(), map);
         if (!shape.matches(map.info())) {
-          obstacle = "its map " + shape.name() + " has another shape";
+          obstacle = "its map " + shape.name() + " has a different layout";
         }
       } else {
         obstacle = "its map " + shape.name() + " is missing";
@@ -457,7 +457,7 @@ public final class PlaneMaps implements AutoCloseable {
     } else if (OldPlane.isReadable(fs, directory)) {
       LOG.log(
           System.Logger.Level.INFO,
-          "the running plane is replaced with the first table: {0}",
+          "the running plane will be replaced when the services are first loaded: {0}",
           obstacle);
     } else {
       LOG.log(

@@ -47,7 +47,7 @@ public final class StartRefusal {
                       + " LimitNOFILE=524288 in its service, or with 'ulimit -n 524288' in its start script");
           case ENFILE ->
               new Diagnosis(
-                  "this machine has no more open files to give",
+                  "this machine has reached its limit of open files",
                   Permanent.sysctl("fs.file-max=1000000") + " && sluice reload");
           case Errno.EPERM ->
               new Diagnosis(
@@ -56,8 +56,8 @@ public final class StartRefusal {
                       + " CAP_BPF, CAP_NET_ADMIN, CAP_PERFMON and CAP_SYS_ADMIN");
           case Errno.ENOMEM ->
               new Diagnosis(
-                  "its tables take " + (bytes >> 20) + " MB, and there is not so much memory",
-                  "free some, or allow the service" + " more (MemoryMax), then: sluice reload");
+                  "its tables take " + (bytes >> 20) + " MB, and not enough memory is available",
+                  "free some memory, or raise the service's MemoryMax, then: sluice reload");
           default ->
               new Diagnosis(
                   fault instanceof SyscallException s

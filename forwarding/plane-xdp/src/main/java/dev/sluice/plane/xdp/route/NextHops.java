@@ -465,7 +465,11 @@ public final class NextHops implements AutoCloseable {
 
     } catch (SyscallException e) {
       // The device is down or has no ARP; the next tick looks again.
-      LOG.log(System.Logger.Level.DEBUG, "cannot ask for {0}: {1}", gateway, e.getMessage());
+      LOG.log(
+          System.Logger.Level.DEBUG,
+          "cannot resolve the neighbour {0}: {1}",
+          gateway,
+          e.getMessage());
     }
   }
 
@@ -546,7 +550,11 @@ public final class NextHops implements AutoCloseable {
       try {
         netlink.probeNeighbour(n.ifindex(), n.address());
       } catch (SyscallException e) {
-        LOG.log(System.Logger.Level.DEBUG, "cannot ask for {0}: {1}", n.address(), e.getMessage());
+        LOG.log(
+            System.Logger.Level.DEBUG,
+            "cannot resolve the neighbour {0}: {1}",
+            n.address(),
+            e.getMessage());
       }
     }
   }

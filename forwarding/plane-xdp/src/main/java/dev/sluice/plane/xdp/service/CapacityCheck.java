@@ -28,12 +28,10 @@ final class CapacityCheck {
       "; removed entries are freed two minutes after their last connection";
 
   private static final String FULL_NAT =
-      "this plane has no room for the ports of lb_kind FNAT, and the log says why no other"
-          + " took its place; a restart of the daemon makes one";
+      "this plane has no room for the ports of lb_kind FNAT, and the log says why it could not be enlarged; restart the daemon to create a larger one";
 
   static final String IPV6 =
-      "this plane has no room for IPv6 clients, and the log says why no other took its place; a"
-          + " restart of the daemon makes one";
+      "this plane has no room for IPv6 clients, and the log says why it could not be enlarged; restart the daemon to create a larger one";
 
   private final RealServerRecords lines;
   private final ScheduleMemory pool;

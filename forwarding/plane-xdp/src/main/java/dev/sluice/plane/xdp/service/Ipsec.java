@@ -144,7 +144,7 @@ public final class Ipsec {
     } catch (PlaneException e) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "the kernel is given all packets, as there are too many IPsec policies: {0}",
+          "all packets are passed to the kernel, because there are too many IPsec policies: {0}",
           e.getMessage());
       Access all = new Access(List.of(ANY[ipv6 ? 1 : 0]), List.of());
       lists.change(list, written[at], all);

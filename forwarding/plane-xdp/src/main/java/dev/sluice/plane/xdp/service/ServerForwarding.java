@@ -215,7 +215,7 @@ final class ServerForwarding {
       hops.release(key.address());
       if (!here) {
         return new Diagnosis(
-            "programs here ask "
+            "local programs connect to "
                 + Addresses.text(service.address())
                 + " from a loopback address, which no other machine can answer",
             "give the"
@@ -224,7 +224,7 @@ final class ServerForwarding {
     }
     if (isEncrypted(real)) {
       return new Diagnosis(
-          "an IPsec policy demands encryption on the way there ('ip xfrm policy'), which only"
+          "an IPsec policy requires encryption on the route to this server ('ip xfrm policy'), which only"
               + " the kernel can do",
           "use NAT, or add a policy that lets packets there pass");
     }

@@ -50,7 +50,7 @@ public final class UnsupportedServices {
         && (key.protocol() != Protocol.UDP || s.persistence().timeoutSeconds() == 0)) {
       return no(
           s,
-          "persistence by SIP's calls is for UDP, and needs a timeout",
+          "SIP persistence works only with UDP, and needs a timeout",
           "protocol UDP and persistence_timeout SECONDS");
     }
     if (key.mark() == 0 && key.port() == 0 && s.persistence().timeoutSeconds() == 0) {

@@ -124,7 +124,7 @@ public final class Recorder implements AutoCloseable {
       netlink = asked;
       return asked.routeTo(to.address()).map(Route::outInterface).orElse(0);
     } catch (SyscallException e) {
-      LOG.log(System.Logger.Level.DEBUG, "no route for records: {0}", e.getMessage());
+      LOG.log(System.Logger.Level.DEBUG, "no route for sync datagrams: {0}", e.getMessage());
       return 0;
     }
   }
