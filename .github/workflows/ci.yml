@@ -45,7 +45,7 @@ jobs:
         run: |
           sudo apt-get update
           # ./dev setup removes no package, and the runner's MySQL conflicts with MariaDB.
-          sudo apt-get purge -y '?installed?name(^mysql-(server|client))'
+          sudo apt-get purge -y '~i~n^mysql-server' '~i~n^mysql-client'
           sudo rm -rf /var/lib/mysql
           # Ubuntu's cloud kernels have some network modules, such as vrf, in a separate package.
           sudo apt-get install -y "linux-modules-extra-$(uname -r)" ||
