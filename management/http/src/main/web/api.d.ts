@@ -215,6 +215,7 @@ export type EventList = {
 
 export type Failure = {
   error: string;
+  code?: string | null;
 };
 
 export type FloatingReport = {

@@ -217,7 +217,7 @@ final class DaemonAnswers implements DaemonApi {
   private Answer text(List<String> command, EngineAnswers running) {
     CommandTexts.Text text = texts.of(command);
     return text == null
-        ? Answer.of(new Failure(Failure.UNKNOWN + " 'text' for " + command))
+        ? Answer.of(Failure.unknownRequest("'text' for " + command))
         : Answer.ofText(out -> {
           var print = new PrintStream(new Unchecked(out), false, StandardCharsets.UTF_8);
           text.write(running, print);

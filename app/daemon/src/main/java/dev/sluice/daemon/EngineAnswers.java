@@ -290,7 +290,7 @@ final class EngineAnswers implements CommandTexts.Subject {
           TrafficHistory one = parts.traffic.of(service);
           return one != null || new ServiceSnapshots(parts.services, core).isNamed(service)
               ? Answer.of(one == null ? parts.traffic.none(service) : one)
-              : Answer.of(new Failure(Failure.ABSENT + "service '" + service + "'"));
+              : Answer.of(Failure.notFound("service '" + service + "'"));
         });
   }
 

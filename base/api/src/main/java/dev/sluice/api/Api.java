@@ -56,10 +56,15 @@ public final class Api {
 
   /** The line of a request. Unused fields are left out: an older daemon refuses unknown ones. */
   public static String requestJson(Object request) {
+    return toJsonWithoutNulls(request);
+  }
+
+  /** The JSON of a record, one line, without the fields that are null. */
+  public static String toJsonWithoutNulls(Object value) {
     var text = new StringWriter();
     try (JsonWriter writer = JSONB.writer(text)) {
       writer.serializeNulls(false);
-      JSONB.toJson(request, writer);
+      JSONB.toJson(value, writer);
     }
     return text.toString();
   }

@@ -129,7 +129,7 @@ class HttpApiTest {
                       "token ci")));
       assertThat(site.post(path, body, admin, "If-Match: \"3\""))
           .startsWith("HTTP/1.1 412 ")
-          .endsWith("{\"error\":\"4 is active\"}\n");
+          .endsWith("{\"error\":\"4 is active\",\"code\":\"generation_conflict\"}\n");
       assertThat(site.post(path, body, admin, "If-Match: \"x\"")).startsWith("HTTP/1.1 412 ");
       assertThat(site.post(path, body, admin, "If-Match: 4"))
           .startsWith("HTTP/1.1 412 ")

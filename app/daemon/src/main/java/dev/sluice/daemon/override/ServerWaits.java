@@ -37,11 +37,8 @@ public final class ServerWaits {
     if (servers.isEmpty()) {
       String real = wait.real() == null ? "" : " '" + wait.real() + "'";
       return Answer.of(
-          new Failure(
-              Failure.ABSENT
-                  + "real server"
-                  + real
-                  + (wait.service() == null ? "" : " in " + wait.service())));
+          Failure.notFound(
+              "real server" + real + (wait.service() == null ? "" : " in " + wait.service())));
     }
     return Answer.of(
         poll(

@@ -5,6 +5,7 @@ import dev.sluice.api.Failure;
 import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.request.RequestLine;
+import dev.sluice.api.request.UnknownRequestException;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -135,6 +136,9 @@ final class ClientSession {
     RequestLine asked;
     try {
       asked = RequestLine.read(line);
+    } catch (UnknownRequestException e) {
+      out.fail(e.failure());
+      return;
     } catch (IllegalArgumentException e) {
       out.fail(String.valueOf(e.getMessage()));
       return;
@@ -211,11 +215,15 @@ final class ClientSession {
 
     /** Says why there is no answer; one that has begun can only be broken off. */
     void fail(String why) throws IOException {
+      fail(new Failure(why));
+    }
+
+    void fail(Failure failure) throws IOException {
       if (begun) {
-        throw new IOException("broken off: " + why);
+        throw new IOException("broken off: " + failure.error());
       }
       buffer.clear();
-      Answer.of(new Failure(why)).write(this);
+      Answer.of(failure).write(this);
       end();
     }
   }

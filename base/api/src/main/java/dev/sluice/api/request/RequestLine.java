@@ -1,7 +1,6 @@
 package dev.sluice.api.request;
 
 import dev.sluice.api.Api;
-import dev.sluice.api.Failure;
 import dev.sluice.api.input.ChangeReader;
 import dev.sluice.api.input.Fields;
 import dev.sluice.api.input.Names;
@@ -94,10 +93,8 @@ public record RequestLine(Request request, @Nullable String network) {
     boolean _ = in.flag("chunked");
     Operation operation = Operation.named(verb);
     if (operation == null) {
-      throw new IllegalArgumentException(
-          Failure.UNKNOWN
-              + " "
-              + Names.quoted(verb)
+      throw new UnknownRequestException(
+          Names.quoted(verb)
               + ": it knows 'status', 'metrics', 'ipvs-table', 'reload', 'stop' and others");
     }
     return new RequestLine(

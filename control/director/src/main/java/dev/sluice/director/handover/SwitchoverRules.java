@@ -24,8 +24,7 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
       String others =
           names.isEmpty() ? ", nor any other" : "; there is " + String.join(", ", names);
       return new Verdict.End(
-          new Order.Failed(
-              new Failure(Failure.NO_INSTANCE + "'" + order.instance() + "'" + others)));
+          new Order.Failed(Failure.unknownInstance("'" + order.instance() + "'" + others)));
     }
     return order.back() ? comeBack(group, order, dryRun) : leave(group, order, dryRun);
   }

@@ -59,14 +59,17 @@ record Answers(DaemonApi daemon) {
     Answer answer = ask(command);
     if (answer.value() instanceof ChangeAnswer result && result.refusal() != null) {
       boolean stale = result instanceof ServiceChangesAnswer changes && changes.conflict();
-      return new Refusal(stale ? PRECONDITION_FAILED : CONFLICT, result.refusal());
+      return stale
+          ? new Refusal(
+              PRECONDITION_FAILED, new Failure(result.refusal(), Failure.Code.GENERATION_CONFLICT))
+          : new Refusal(CONFLICT, result.refusal());
     }
     return switch (answer.value()) {
       case ReloadAnswer result -> record(result, result.generation(), reply);
       case ServiceChangesAnswer result -> record(result, result.generation(), reply);
       case ChangeAnswer result -> record(result, reply);
-      case Failure stale when stale.isConflict() -> new Refusal(PRECONDITION_FAILED, stale.error());
-      case Failure typo when typo.noInstance() -> new Refusal(CONFLICT, typo.error());
+      case Failure stale when stale.isConflict() -> new Refusal(PRECONDITION_FAILED, stale);
+      case Failure typo when typo.noInstance() -> new Refusal(CONFLICT, typo);
       case null, default -> failure(answer);
     };
   }
@@ -314,12 +317,12 @@ record Answers(DaemonApi daemon) {
   /** The daemon has no such object, or no such answer: it starts, or is on its way out. */
   private static Refusal failure(Answer answer) {
     if (answer.value() instanceof Failure none && none.absent()) {
-      return new Refusal(404, none.error());
+      return new Refusal(404, none);
     }
     return new Refusal(
         UNAVAILABLE,
-        answer.value() instanceof Failure(String error)
-            ? error
+        answer.value() instanceof Failure other
+            ? other.error()
             : "the daemon could not answer the request",
         Map.of("Retry-After", "1"));
   }

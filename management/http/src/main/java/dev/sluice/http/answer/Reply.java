@@ -84,7 +84,8 @@ final class Reply extends OutputStream {
     }
     begin(refusal.status(), JSON);
     refusal.headers().forEach(exchange.getResponseHeaders()::set);
-    write((Api.toJson(new Failure(refusal.reason())) + "\n").getBytes(StandardCharsets.UTF_8));
+    var body = new Failure(refusal.reason(), refusal.code());
+    write((Api.toJsonWithoutNulls(body) + "\n").getBytes(StandardCharsets.UTF_8));
   }
 
   @Override

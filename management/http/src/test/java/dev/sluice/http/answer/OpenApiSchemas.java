@@ -3,6 +3,7 @@ package dev.sluice.http.answer;
 import static dev.sluice.http.answer.OpenApiDocument.map;
 
 import dev.sluice.api.Api;
+import dev.sluice.api.Failure;
 import dev.sluice.api.OpenEnum;
 import dev.sluice.api.request.Operation;
 import dev.sluice.api.status.StatusReport;
@@ -98,7 +99,8 @@ final class OpenApiSchemas {
       if (nullable) {
         schema = orNull(schema);
       }
-      if (!REQUESTS.contains(record) || !(nullable || component.getType() == boolean.class)) {
+      boolean omitsNulls = REQUESTS.contains(record) || record == Failure.class;
+      if (!omitsNulls || !(nullable || component.getType() == boolean.class)) {
         required.add(field(component.getName()));
       }
       String text = docs.component(record, component.getName());

@@ -98,6 +98,6 @@ public final class WhyReports {
   }
 
   private static Failure absent(String what, String name) {
-    return new Failure(Failure.ABSENT + what + " '" + name + "'");
+    return Failure.notFound(what + " '" + name + "'");
   }
 }
