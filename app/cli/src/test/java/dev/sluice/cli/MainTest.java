@@ -301,7 +301,8 @@ class MainTest {
     CommandLine check = CommandLine.run("check", file.toString());
     assertThat(check.exitCode()).isEqualTo(5);
     assertThat(check.out()).contains(file + ":2:3: error:").contains("router_id");
-    assertThat(check.err()).isEqualTo(file + ": 1 error; the daemon starts with it (status 5)\n");
+    assertThat(check.err())
+        .isEqualTo(file + ": 1 error; the daemon would start with this file (status 5)\n");
     assertThat(CommandLine.run("-tf", file.toString()).exitCode()).isEqualTo(2);
     assertThat(CommandLine.run("-t", "-f", file.toString()).exitCode()).isEqualTo(5);
     Path log = dir.resolve("log");

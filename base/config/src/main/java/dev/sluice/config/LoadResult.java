@@ -33,6 +33,12 @@ public record LoadResult(
   /** The code of a {@code cluster} block that lists no address of this machine. */
   public static final String NO_DIRECTOR = "no-director";
 
+  /** The code of the warning that an {@code api} block listens on another director's address. */
+  public static final String LISTENS_ELSEWHERE = "listens-elsewhere";
+
+  /** The code of the warning that the key of connection sync is missing. */
+  public static final String NO_SYNC_KEY = "no-sync-key";
+
   /** The code of a second block of the same service. */
   public static final String DUPLICATE_SERVICE = "duplicate-service";
 

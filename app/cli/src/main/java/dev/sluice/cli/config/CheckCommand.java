@@ -162,8 +162,8 @@ public final class CheckCommand {
     }
     return text
         + (result.verdict().startable()
-            ? "; the daemon starts with it"
-            : "; the daemon does not start with it")
+            ? "; the daemon would start with this file"
+            : "; the daemon would not start with this file")
         + " (status "
         + status
         + ")";

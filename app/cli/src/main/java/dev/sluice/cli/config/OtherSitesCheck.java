@@ -19,7 +19,9 @@ import org.jspecify.annotations.Nullable;
 final class OtherSitesCheck {
   private OtherSitesCheck() {}
 
-  /** Adds what only the directors of other sites find. */
+  /**
+   * Adds what only the directors of other sites find, and addresses that a peer cannot listen on.
+   */
   static LoadResult addTo(LoadResult here, Path file, @Nullable PlaneKind plane) {
     Cluster cluster = here.configuration().cluster();
     if (cluster == null || cluster.self() == null || !Files.isRegularFile(file)) {
@@ -29,19 +31,23 @@ final class OtherSitesCheck {
     Set<String> known = new HashSet<>(all.stream().map(OtherSitesCheck::identity).toList());
     LoadVerdict verdict = here.verdict();
     for (Cluster.Director director : cluster.directors()) {
-      if (!cluster.election().contains(director)) {
+      boolean sameSite = cluster.election().contains(director);
+      if (!sameSite || (here.configuration().api() != null && !director.equals(cluster.self()))) {
         LoadResult there =
             CheckCommand.forPlane(
                 ConfigLoader.load(file, ConfigEnvironment.ofDirector(director.name())), plane);
         for (Diagnostic d : there.diagnostics()) {
-          if (known.add(identity(d))) {
+          if ((!sameSite || d.code().equals(LoadResult.LISTENS_ELSEWHERE))
+              && known.add(identity(d))) {
             all.add(on(director, d));
           }
         }
-        verdict =
-            new LoadVerdict(
-                verdict.exitStatus() == 0 ? there.verdict().exitStatus() : verdict.exitStatus(),
-                verdict.startable() && there.verdict().startable());
+        if (!sameSite) {
+          verdict =
+              new LoadVerdict(
+                  verdict.exitStatus() == 0 ? there.verdict().exitStatus() : verdict.exitStatus(),
+                  verdict.startable() && there.verdict().startable());
+        }
       }
     }
     return new LoadResult(

@@ -83,6 +83,6 @@ public final class BlockNames {
             "no-" + keyword,
             what + context.hasNo(builder, keyword),
             "it is left out",
-            keyword + " …");
+            "add a '" + keyword + "' line to this block");
   }
 }

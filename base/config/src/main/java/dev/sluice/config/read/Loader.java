@@ -135,7 +135,7 @@ public final class Loader {
                     config.kubernetes != null && config.kubernetes.announces(),
                     context),
             config.site,
-            ApiBuilder.build(config.apis, context),
+            ApiBuilder.build(config.apis, cluster, context),
             floating,
             config.kubernetes == null
                 ? null

@@ -125,6 +125,11 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
     return since;
   }
 
+  /** Whether no version of keepalived knows the keyword. */
+  boolean isSluiceOnly() {
+    return since.equals("sluice");
+  }
+
   public String meaning() {
     return meaning;
   }
@@ -235,8 +240,13 @@ public abstract sealed class Keyword<K extends Keyword<K>> permits Setting, Acti
   String fallback() {
     if (fallback == null) {
       String usual = standard();
-      fallback =
-          !faultMeans.isEmpty() || usual.isEmpty() ? faultMeans : "default " + usual + " used";
+      if (!faultMeans.isEmpty() || usual.isEmpty()) {
+        fallback = faultMeans;
+      } else if (standard == null) {
+        fallback = "default " + usual + " used";
+      } else {
+        fallback = "the default applies (" + usual.replaceFirst(",$", "") + ")";
+      }
     }
     return fallback;
   }

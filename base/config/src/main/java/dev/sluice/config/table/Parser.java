@@ -33,6 +33,12 @@ public final class Parser {
   private boolean unwinding;
   private int missingBraces;
   private int blocksFromOutside;
+
+  /**
+   * How many of the open blocks only sluice knows. Their lines need not be read as by keepalived.
+   */
+  private int openSluiceBlocks;
+
   private @Nullable TextSpan openBlock;
   private @Nullable TextSpan innermost;
 
@@ -63,7 +69,7 @@ public final class Parser {
           missingBraces == 1
               ? "this block is never closed: a '}' is missing"
               : "blocks are never closed: " + missingBraces + " '}' are missing",
-          "what was read is kept",
+          "the lines so far still apply",
           "close every block; 'sluice fmt' shows the nesting by indentation");
     }
   }
@@ -95,7 +101,7 @@ public final class Parser {
             "unexpected-brace",
             "unexpected '{'",
             "ignored",
-            "nothing opens a block here");
+            "remove it: the line before it does not begin a block");
       } else if (LineReader.isClose(line)) {
         if (surplus > 0) {
           surplus--;
@@ -107,7 +113,7 @@ public final class Parser {
               "extra-brace",
               "unexpected '}'",
               "ignored",
-              "no block is open here");
+              "remove it: no block is open here");
         }
       } else {
         line(block, builder, line, depth);
@@ -197,7 +203,9 @@ public final class Parser {
     Keyword<?> row = block.find(first.text());
     // A line may refer to such a block by its keyword, as 'vrrp_instance NAME' does.
     if ((row == null || outermost.contains(row.name())) && depth > 0 && beginsOutermost(line)) {
-      unwind(line, block.name(), innermost);
+      if (openSluiceBlocks == 0 || !skipWronglyNested(block, builder, first)) {
+        unwind(line, block.name(), innermost);
+      }
       return;
     }
     if (row == null || !row.dialect().isEmpty()) {
@@ -212,8 +220,51 @@ public final class Parser {
       case Keyword.Shape.Line<B, ?> values -> values(row, values, builder, words, line);
       case Keyword.Shape.Lines<B> lines -> lines(row, lines, builder, words);
       case Keyword.Shape.NamedLines<B, ?> lines -> namedLines(row, lines, builder, words);
-      case Keyword.Shape.Sub<B, ?> sub -> sub(row, sub, builder, words, depth);
+      case Keyword.Shape.Sub<B, ?> sub -> {
+        int before = openSluiceBlocks;
+        openSluiceBlocks += row.isSluiceOnly() ? 1 : 0;
+        sub(row, sub, builder, words, depth);
+        openSluiceBlocks = before;
+      }
     }
+  }
+
+  /**
+   * Skips a top-level block that begins with a keyword of the block around it, as in {@code cluster
+   * { site north { director ... } }}. Such a block was nested on purpose, and no brace is missing.
+   *
+   * @return false: the block begins otherwise, and nothing was consumed
+   */
+  private <B extends Values> boolean skipWronglyNested(Block<B> around, B builder, Word name) {
+    TracedText brace = reader.next();
+    TracedText first = reader.next();
+    String keyword = first == null ? "" : first.text().split("[ \t]", 2)[0];
+    if (first != null) {
+      reader.pushBack(first);
+    }
+    Keyword<?> meant = around.find(keyword);
+    Keyword<?> nested = root.find(name.text());
+    Block<?> table = nested == null ? null : nested.block();
+    if (meant == null || table == null || table.find(keyword) != null) {
+      if (brace != null) {
+        reader.pushBack(brace);
+      }
+      return false;
+    }
+    skip();
+    context.failed(builder, meant.name());
+    diagnostics.error(
+        name.at(),
+        "unknown-keyword",
+        around.name() + " cannot contain a '" + name.text() + "' block",
+        "the block is skipped",
+        "write each line directly in "
+            + around.name()
+            + ": "
+            + meant.name()
+            + " "
+            + meant.syntax());
+    return true;
   }
 
   /** Text from outside is one block, of keywords whose rows allow it. Refuses anything else. */
@@ -222,7 +273,7 @@ public final class Parser {
       reader.refuse(
           word.at(),
           "'" + word.text() + "' is only allowed in the configuration file",
-          "a block from outside cannot use scripts, files or other blocks");
+          "a block that is added at runtime cannot use scripts, files or other blocks");
       return false;
     }
     if (depth == 0 && ++blocksFromOutside > 1) {
@@ -297,6 +348,8 @@ public final class Parser {
             "'" + row.name() + "' takes one word, but there are more",
             "they are ignored",
             row.name() + " \"all of them in quotes\"");
+      } else if (surplus != null && continuesNumber(row, surplus)) {
+        reportSplitNumber(row, words, surplus);
       } else if (surplus != null) {
         diagnostics.lint(
             surplus.at(),
@@ -308,6 +361,30 @@ public final class Parser {
                 : type.syntax().isEmpty() ? "" : row.name() + " " + type.syntax());
       }
     }
+  }
+
+  /**
+   * Whether a surplus word is the rest of a number such as {@code 10 000} or {@code 50 %}. For its
+   * own keywords keepalived accepts that in silence, so there it remains a warning.
+   */
+  private boolean continuesNumber(Keyword<?> row, Word surplus) {
+    return (openSluiceBlocks > 0 || row.isSluiceOnly()) && surplus.text().matches("[0-9%].*");
+  }
+
+  private void reportSplitNumber(Keyword<?> row, List<Word> words, Word surplus) {
+    String used = String.join(" ", texts(words.subList(0, words.indexOf(surplus))));
+    String value = String.join(" ", texts(words.subList(1, words.size())));
+    boolean joinable =
+        value.matches("\\d{1,3}( \\d{3})+")
+            || (value.matches("\\d+ %") && row.syntax().contains("%"));
+    diagnostics.error(
+        surplus.at(),
+        "extra-words",
+        "'" + row.name() + "' does not accept '" + surplus.text() + "'",
+        "the line is read as '" + used + "'",
+        joinable
+            ? "write the value without spaces: " + row.name() + " " + value.replace(" ", "")
+            : (row.name() + " " + row.syntax()).strip());
   }
 
   private static List<String> texts(List<Word> words) {

@@ -36,6 +36,7 @@ final class Suggestions {
           Set.of("virtual_ipaddress", "virtual_address", "vip", "virtual_ip"),
           Set.of("notify_master", "master_script", "on_master"),
           Set.of("notify_backup", "backup_script", "on_backup"),
+          Set.of("uthreshold", "maxconn", "max_conns", "max_connections"),
           Set.of("inhibit_on_failure", "inhibit"),
           Set.of("track_file", "vrrp_track_file"),
           Set.of("garp_master_delay", "vrrp_garp_master_delay"),
@@ -98,8 +99,30 @@ final class Suggestions {
           ? "in " + block.name() + " this is called '" + meant.keyword() + "'"
           : "did you mean '" + meant.keyword() + "'?";
     }
+    String inner = inInnerBlock(block, text);
+    if (inner != null) {
+      return inner;
+    }
     String home = home(text);
-    return home == null ? "" : "'" + text + "' belongs into " + home;
+    return home == null ? "" : "'" + text + "' belongs " + home;
+  }
+
+  /** Advice for a word that an inner block knows by another name. */
+  private @Nullable String inInnerBlock(Block<?> block, String text) {
+    if (block == root
+        || block.rows().stream()
+            .map(Keyword::block)
+            .anyMatch(inner -> inner != null && inner.find(text) != null)) {
+      return null;
+    }
+    for (Keyword<?> row : block.rows()) {
+      Block<?> inner = row.block();
+      Meant meant = inner == null ? null : meant(inner, text);
+      if (meant != null && meant.same()) {
+        return "write '" + meant.keyword() + "' in an inner block, such as " + row.name();
+      }
+    }
+    return null;
   }
 
   private @Nullable String home(String text) {
@@ -114,7 +137,7 @@ final class Suggestions {
       return;
     }
     for (Keyword<?> row : block.rows()) {
-      homes.putIfAbsent(row.name(), block == root ? "the top level" : block.name());
+      homes.putIfAbsent(row.name(), block == root ? "at the top level" : "in " + block.name());
       Block<?> inner = row.block();
       if (inner != null) {
         collect(inner, visited);

@@ -223,7 +223,9 @@ public final class Types {
             "not-a-number",
             "'" + word.text() + "' is not a whole number",
             begun + " is used",
-            "write " + begun);
+            word.text().matches("\\d{1,3}\\.\\d{3}")
+                ? "write " + word.text().replace(".", "") + " or " + begun + ", without a separator"
+                : "write " + begun);
     return begun;
   }
 

@@ -1,6 +1,8 @@
 package dev.sluice.config.read.api;
 
+import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.global.ApiSettings;
+import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.BlockValues;
 import dev.sluice.config.table.Context;
@@ -75,9 +77,13 @@ public final class ApiBuilder extends BlockValues {
   }
 
   /** What all blocks say together; null: nothing. */
-  public static @Nullable ApiSettings build(List<ApiBuilder> blocks, Context context) {
+  public static @Nullable ApiSettings build(
+      List<ApiBuilder> blocks, @Nullable Cluster cluster, Context context) {
     Map<EndpointType.Endpoint, ApiSettings.Listener> all = new LinkedHashMap<>();
     blocks.forEach(block -> block.build(all, context));
+    if (cluster != null) {
+      blocks.forEach(block -> block.warnOfOtherDirectorsAddresses(cluster, context));
+    }
     return all.isEmpty() ? null : new ApiSettings(List.copyOf(all.values()));
   }
 
@@ -130,6 +136,36 @@ public final class ApiBuilder extends BlockValues {
                 "leave one of them out");
       }
     });
+  }
+
+  /** In a file for all directors, a line without {@code @NAME} can name only one of them. */
+  private void warnOfOtherDirectorsAddresses(Cluster cluster, Context context) {
+    Cluster.Director self = cluster.self();
+    for (Listen line : all(LISTEN)) {
+      for (Cluster.Director owner : cluster.directors()) {
+        if (self != null
+            && !owner.equals(self)
+            && owner.address().equals(line.endpoint().address())) {
+          String endpoint = Addresses.endpoint(owner.address(), line.endpoint().port());
+          context
+              .diagnostics()
+              .lint(
+                  line.at(),
+                  LoadResult.LISTENS_ELSEWHERE,
+                  "api: "
+                      + endpoint
+                      + " is an address of "
+                      + owner.name()
+                      + ", not of "
+                      + self.name(),
+                  self.name() + " cannot listen there",
+                  "write one line for each director, such as: @"
+                      + owner.name()
+                      + " listen "
+                      + endpoint);
+        }
+      }
+    }
   }
 
   private void judgeFiles(Context context) {

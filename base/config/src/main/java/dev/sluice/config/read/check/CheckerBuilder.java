@@ -50,6 +50,10 @@ public final class CheckerBuilder extends BlockValues {
             "no-" + keyword,
             kind.keyword + context.hasNo(this, keyword),
             "the check is left out",
-            keyword + " …");
+            "add '"
+                + keyword
+                + "' to this check; 'sluice check --explain "
+                + keyword
+                + "' describes it");
   }
 }

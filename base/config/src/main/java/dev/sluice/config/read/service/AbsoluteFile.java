@@ -28,6 +28,14 @@ record AbsoluteFile(String keyword, String example) implements ValueType<Path> {
           keyword.replace('_', '-'),
           "'" + word.text() + "' is not an absolute path of a file",
           keyword + " " + example);
+    } else if (word != null && word.text().matches("/dev/(stdout|stderr|null|console|fd/.*)")) {
+      args.diagnostics()
+          .lint(
+              word.at(),
+              keyword.replace('_', '-'),
+              "'" + word.text() + "' is not a regular file",
+              "sluice does not write to it",
+              keyword + " " + example);
     }
     return path;
   }

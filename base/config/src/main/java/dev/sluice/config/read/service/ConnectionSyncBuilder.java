@@ -2,6 +2,7 @@ package dev.sluice.config.read.service;
 
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.FileFacts;
+import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.global.Cluster.Director;
 import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.config.model.vrrp.UnicastPeer;
@@ -149,7 +150,7 @@ public final class ConnectionSyncBuilder extends BlockValues {
           .diagnostics()
           .lint(
               at,
-              "no-sync-key",
+              LoadResult.NO_SYNC_KEY,
               "connection_sync" + context.hasNo(this, "key"),
               "no connection is shared",
               "make a key file by 'sluice sync-key /etc/sluice/sync.key', copy it to every"
@@ -198,7 +199,7 @@ public final class ConnectionSyncBuilder extends BlockValues {
           .diagnostics()
           .lint(
               valueAt(KEY),
-              "no-sync-key",
+              LoadResult.NO_SYNC_KEY,
               facts.exists() ? file + " is not a file" : "there is no key file " + file,
               "no connection is shared",
               "on one director: sluice sync-key " + file + "; then copy it to the others");
