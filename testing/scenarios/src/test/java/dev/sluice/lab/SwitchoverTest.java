@@ -65,7 +65,9 @@ class SwitchoverTest {
     b.awaitRealEverywhere("10.98.0.11", "up");
     b.awaitRealEverywhere("10.98.0.12", "up");
     b.awaitBackupOf("web", "10.98.0.1");
-    refused(b.verb("switchover", "web"), "web is BACKUP here, not MASTER: ask 10.98.0.1");
+    refused(
+        b.verb("switchover", "web"),
+        "web is BACKUP here, not MASTER: run this command on the master, 10.98.0.1");
     refused(a.verb("switchover", "web", "--to", "10.98.0.7"), "names no director 10.98.0.7");
     refused(a.verb("switchover", "web", "--back"), "web is not on standby");
 

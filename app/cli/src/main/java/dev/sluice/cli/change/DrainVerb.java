@@ -106,7 +106,7 @@ public final class DrainVerb implements Verb {
     }
     boolean director =
         DirectorCall.isMeant(
-            "drain", line, "--then", "--service", "--keep", ServiceChangeCall.LOCAL);
+            "drain", line, context, "--then", "--service", "--keep", ServiceChangeCall.LOCAL);
     if (line.hasMatchedOption(RestartDrainCall.OPTION)) {
       return RestartDrainCall.run(line, context);
     }

@@ -16,6 +16,7 @@ import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.handover.DirectorCall;
+import dev.sluice.cli.handover.OwnName;
 import dev.sluice.cli.handover.RestartDrainCall;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -59,11 +60,7 @@ public final class MachineCall {
         throw CommandException.usage(verb + ": a machine has no " + option);
       }
     }
-    if (line.hasMatchedPositional(1)) {
-      throw CommandException.usage(
-          "%s: run '%s machine' on the machine itself, and leave '%s' out"
-              .formatted(verb, verb, line.matchedPositionalValue(1, "")));
-    }
+    OwnName.demand(verb, line, context);
     this.verb = verb;
     this.line = line;
     this.context = context;

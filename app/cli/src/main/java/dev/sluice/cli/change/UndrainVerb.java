@@ -54,7 +54,8 @@ public final class UndrainVerb implements Verb {
     if (MachineCall.isMeant(line)) {
       return new MachineCall("undrain", line, context).undrain(deadlineNanos(line));
     }
-    if (DirectorCall.isMeant("undrain", line, "--service", "--deadline", ServiceChangeCall.LOCAL)) {
+    if (DirectorCall.isMeant(
+        "undrain", line, context, "--service", "--deadline", ServiceChangeCall.LOCAL)) {
       return DirectorCall.send(line, context, true, true, null);
     }
     var call = new ServiceChangeCall("undrain", line);

@@ -57,7 +57,8 @@ public final class DirectorCall {
    * Whether the line is about a director or a site; ends the verb if it mixes that with other
    * things.
    */
-  public static boolean isMeant(String verb, ParseResult line, String... notForIt) {
+  public static boolean isMeant(
+      String verb, ParseResult line, Verb.Context context, String... notForIt) {
     String kind = line.matchedPositionalValue(0, "");
     if (!kind.equals(KIND) && !kind.equals(SITE)) {
       if (line.hasMatchedOption(FORCE)) {
@@ -74,12 +75,8 @@ public final class DirectorCall {
     if (kind.equals(SITE) && !line.hasMatchedPositional(1)) {
       throw CommandException.usage(verb + ": which site? 'sluice status' has their names");
     }
-    if (kind.equals(KIND) && line.hasMatchedPositional(1)) {
-      throw CommandException.usage(
-          verb
-              + ": the director is this machine: leave '"
-              + line.matchedPositionalValue(1, "")
-              + "' out");
+    if (kind.equals(KIND)) {
+      OwnName.demand(verb, line, context);
     }
     return true;
   }
@@ -100,7 +97,8 @@ public final class DirectorCall {
             waits,
             line.hasMatchedOption("--dry-run"),
             context.terminal().user());
-    String site = line.matchedPositionalValue(1, (String) null);
+    String site =
+        line.matchedPositionalValue(0, "").equals(SITE) ? line.matchedPositionalValue(1, "") : null;
     Request request = site == null ? new Request.Director(order) : new Request.Site(site, order);
     long end = System.nanoTime() + (nanos == null ? 0 : nanos);
     DirectorAnswer answer = askUntil(context, request, back, end);
@@ -217,7 +215,7 @@ public final class DirectorCall {
           case DONE, BEGUN ->
               back
                   ? ""
-                  : (moves.isEmpty() ? "no address was here; " : "")
+                  : (moves.isEmpty() ? "this director had no VIP to move; " : "")
                       + "this director stays on standby until "
                       + until;
           default -> answer.reason() == null ? "" : answer.reason();
@@ -264,7 +262,7 @@ public final class DirectorCall {
               + (back
                   ? " would no longer be on standby"
                   : move.master() == null
-                      ? " would be offered to any director that responds: " + move.reason()
+                      ? " would be released, for any other director to take over: " + move.reason()
                       : " would go to " + move.master());
       case REFUSED -> names + " cannot go: " + move.reason();
       default -> names + ": " + move.reason();

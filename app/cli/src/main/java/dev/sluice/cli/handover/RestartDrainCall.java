@@ -100,7 +100,8 @@ public final class RestartDrainCall {
     }
     return answer.result() == MoveResult.DONE && !staysAway(context)
         ? DirectorAnswer.of(
-            MoveResult.NOBODY, "the addresses have come back: 'sluice status' says why")
+            MoveResult.NOBODY,
+            "the VIPs have moved back to this director: 'sluice status' says why")
         : answer;
   }
 
@@ -147,7 +148,7 @@ public final class RestartDrainCall {
     if (floating.stream()
         .anyMatch(
             one -> "aws_elastic".equals(one.provider()) || "digitalocean".equals(one.provider()))) {
-      return "this director serves on an address of its own";
+      return "the cloud translates the floating address to this director's own address";
     }
     return report.services().stream()
         .flatMap(service -> Stream.ofNullable(service.localAddresses()))

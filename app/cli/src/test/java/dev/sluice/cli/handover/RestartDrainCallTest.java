@@ -39,7 +39,7 @@ class RestartDrainCallTest {
   @ParameterizedTest
   @CsvSource({
     "hetzner, 10.0.0.2, local address 10.0.0.2",
-    "aws_elastic, 192.0.2.10, an address of its own"
+    "aws_elastic, 192.0.2.10, translates the floating address"
   })
   void connectionsThatCannotFollowAFloatingAddressStay(String provider, String local, String reason)
       throws IOException {

@@ -75,7 +75,9 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
           return state + ": it is already on standby; use --back to end that";
         }
         InetAddress master = one.master();
-        return master == null ? state : state + ": ask " + Addresses.text(master) + ", which is";
+        return master == null
+            ? state
+            : state + ": run this command on the master, " + Addresses.text(master);
       }
     }
     return null;
