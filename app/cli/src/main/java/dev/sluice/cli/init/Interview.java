@@ -91,7 +91,7 @@ final class Interview {
         throw CommandException.usage(
             "init: "
                 + option
-                + " does not go with a program: "
+                + " cannot be combined with a program: "
                 + backend.program()
                 + " gets the clients itself, and its own configuration names its servers");
       }
@@ -188,7 +188,11 @@ final class Interview {
               .toList();
       int before = used.size();
       try {
-        demand(!words.isEmpty(), "a value is required");
+        demand(
+            !words.isEmpty(),
+            dialog == null && !line.hasMatchedOption(option)
+                ? "this option is required, because init asks questions only on a terminal and does not read answers from a pipe"
+                : "a value is required");
         return parser.apply(words);
       } catch (IllegalArgumentException e) {
         if (person == null) {
@@ -254,7 +258,11 @@ final class Interview {
       address = InetAddress.ofLiteral(word);
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
-          expected + "; give it without a port or a prefix length", e);
+          expected
+              + (word.matches("[A-Za-z][\\w.-]*")
+                  ? "; use an IP address, not a host name"
+                  : "; give it without a port or a prefix length"),
+          e);
     }
     // Java reads 192.0.2 as 192.0.0.2.
     demand(address instanceof Inet6Address || Addresses.text(address).equals(word), expected);

@@ -54,15 +54,16 @@ class InitTest {
 
   @ParameterizedTest
   @CsvSource({
+    "--server 192.0.2.21,does not read answers from a pipe",
     "--vip 192.0.2.10 --port 80,with --server",
     "--vip 192.0.2.10 --method NAT,no effect on a VIP alone",
-    "--vip 192.0.2.10 --server web1,not an IPv4",
+    "--vip 192.0.2.10 --server web1,not a host name",
     "--vip 192.0.2.10 --program 192.0.2.21,servers go with --server",
     "--vip 192.0.2.10 --server 192.0.2.11 --method NAT,use DR",
     "--vip 192.0.2.10 --server 192.0.2.11 --server 192.0.2.11,given twice",
     "--vip 192.0.2.10 --server 192.0.2.10,given twice",
-    "--vip 192.0.2.10 --program nginx --server 192.0.2.21,--server does not go with",
-    "--vip 192.0.2.10 --program nginx --method NAT,--method does not go with",
+    "--vip 192.0.2.10 --program nginx --server 192.0.2.21,--server cannot be combined with",
+    "--vip 192.0.2.10 --program nginx --method NAT,--method cannot be combined with",
     "--vip 192.0.2.10 --program /usr/sbin/nginx,not a name such as nginx",
     "--vip 192.0.2,not an IPv4",
     "--vip 192.0.2.11,given twice",
