@@ -245,7 +245,8 @@ final class Agent {
 
   private static <T> T inOrder(@Nullable T ofEarlierStep) {
     if (ofEarlierStep == null) {
-      throw CommandException.failed("a step came out of order");
+      throw CommandException.failed(
+          "internal error: the steps of the command arrived in the wrong order; repeat the command");
     }
     return ofEarlierStep;
   }

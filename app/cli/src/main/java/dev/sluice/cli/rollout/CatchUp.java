@@ -54,13 +54,15 @@ record CatchUp(Goal.Apply goal, List<Member> members, SiteMap sites, RolloutOpti
                       "the file of %s does not name %s: stop sluice here, or add it there"
                           .formatted(peer.name(), local.name())));
       List<String> skipped = new ArrayList<>(options.skipped());
-      members.stream()
-          .filter(m ->
-              !m.equals(self)
-                  && !m.address().equals(peer.address())
-                  && !options.with(sites).skips(m))
-          .filter(m -> !isReachable(m, directors))
-          .forEach(m -> skipped.add(m.name()));
+      List<Member> others =
+          members.stream()
+              .filter(m ->
+                  !m.equals(self)
+                      && !m.address().equals(peer.address())
+                      && !options.with(sites).skips(m))
+              .toList();
+      directors.connectAll(others);
+      others.stream().filter(m -> !isReachable(m, directors)).forEach(m -> skipped.add(m.name()));
       var origin = new Origin(self.name(), peer.name(), Long.MAX_VALUE);
       return new CatchUp(
           new Goal.Apply("the file of " + peer.name(), files, Map.of(), null, origin),

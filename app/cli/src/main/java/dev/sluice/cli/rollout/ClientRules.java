@@ -80,7 +80,7 @@ final class ClientRules {
       String fact = "the change removes " + impact.label() + ", which has " + clients.describe();
       if (!older.isEmpty()) {
         fact +=
-            " on the directors that count clients; the older sluice on %s does not"
+            " on the directors that count clients; the older sluice on %s does not count them"
                 .formatted(String.join(", ", older));
       }
       lines.add(fact);

@@ -23,7 +23,7 @@ final class Differences {
       if (director.preview().strays().contains(file)) {
         changes.add(director.path(file) + " removed");
       } else if (effects != null && effects.restricted().contains(file)) {
-        changes.add(director.path(file) + " becomes as private as its source");
+        changes.add(director.path(file) + " gets stricter permissions, like your file");
       } else if (!file.equals(FileText.MAIN) || changes.isEmpty()) {
         changes.add(director.path(file) + " differs");
       }
@@ -34,11 +34,16 @@ final class Differences {
       changes.add(director.preview().keyFile() + " is replaced by a newer one");
     }
     List<String> remarks = new ArrayList<>(director.preview().remarks());
+    if (director.lacksKey()) {
+      // An older daemon warns of the key that this command is about to send.
+      remarks.removeIf(remark -> remark.contains("there is no key file "));
+    }
     if (director.state().running().trial() == RunningFiles.Trial.ROLLOUT) {
       remarks.add("this compares with the trial of an interrupted command, which still runs there");
     }
     if (effects == null && director.changes()) {
-      remarks.add("not verified: its older sluice keeps a file's mode, even if yours is private");
+      remarks.add(
+          "not verified: an older sluice runs there, which does not restrict the permissions of existing files");
     }
     List<SideEffects.Broken> broken = effects == null ? null : effects.broken();
     if (broken == null) {

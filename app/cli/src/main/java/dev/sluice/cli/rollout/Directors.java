@@ -4,6 +4,7 @@ import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -15,6 +16,20 @@ final class Directors implements AutoCloseable {
 
   Directors(Function<Member, Session> connect) {
     this.connect = connect;
+  }
+
+  /**
+   * Begins to connect to all of them, so that the timeouts of unreachable directors run at the same
+   * time. It locks none of them.
+   */
+  void connectAll(List<Member> members) {
+    for (Member member : members) {
+      try {
+        sessions.computeIfAbsent(member, connect);
+      } catch (CommandException _) {
+        // The first request tries again, and reports the failure with the director's name.
+      }
+    }
   }
 
   <T> T ask(Member member, Step step, Class<T> answer) {

@@ -117,7 +117,17 @@ final class FileComparison {
         .toList();
   }
 
+  /**
+   * The running files with edits that the change would destroy. If the disk already holds the
+   * offered file, the operator has replaced the edit there, and the change loses nothing more.
+   */
   List<String> unrecorded() {
+    return runningUnknown().stream()
+        .filter(name -> !Objects.equals(disk.get(name), offered.get(name)))
+        .toList();
+  }
+
+  private List<String> runningUnknown() {
     return lacking(running, known).stream().filter(disk::containsKey).toList();
   }
 
@@ -134,7 +144,7 @@ final class FileComparison {
       if (text.isEmpty() && !added.contains(name)) {
         notes.add(
             state.running().path(name)
-                + " has no stored copy: undo your edit, or a restart will load it");
+                + " cannot be restored, because sluice has no copy of the active version: undo your edit, or a restart will load the file that failed the trial");
       } else if (text.isEmpty() && !mayRemove(name)) {
         notes.add(
             state.running().path(name)
@@ -157,7 +167,7 @@ final class FileComparison {
     if (last != null
         && last.number() == begin.number() - 1
         && last.after().checksums().equals(offered)
-        && unrecorded().isEmpty()) {
+        && runningUnknown().isEmpty()) {
       return new LastRollout(
           begin.number(), begin.members(), files, last.before(), last.membersBefore());
     }

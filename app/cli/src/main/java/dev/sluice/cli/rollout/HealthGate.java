@@ -135,7 +135,8 @@ final class HealthGate {
             before.wasEmpty(server.service())
                 ? of(
                     Verdict.Result.PASSED,
-                    server.service() + " is not verified: it had no server before either")
+                    server.service()
+                        + " is not verified: it has no server, and had none before the change")
                 : of(Verdict.Result.WAITING, "no server was discovered for " + server.service()));
       } else {
         all.add(
@@ -152,7 +153,9 @@ final class HealthGate {
     String name = real.label() + " in " + service.label();
     if (real.shownState().endsWith("maintenance")
         || (server.suspends() && service.clientsStayAway())) {
-      return of(Verdict.Result.PASSED, name + " is not verified: its checks are paused here");
+      return of(
+          Verdict.Result.PASSED,
+          name + " is not verified: its health checks are paused on this director");
     }
     StatusReport.Check decisive = real.check();
     if (decisive == null && server.checks() == 0) {

@@ -66,7 +66,7 @@ final class Inspections {
     if (!older.isEmpty()) {
       notes.accept(
           String.join(", ", older)
-              + ": errors, referred files and the servers' VIP are not verified: an older sluice runs there");
+              + ": errors in the file, the scripts and other files that it names, and the servers' VIP are not verified: an older sluice runs there");
     }
     for (Participant director : found.keySet()) {
       List<String> broken = tolerated(director, answers.values());

@@ -8,25 +8,33 @@ import java.util.Optional;
 
 /** A skipped director may still run, and then keeps its old view of VRRP. */
 record LeftOut(List<Participant> all, SiteMap sites, Directors directors) {
+  /** Whether the change makes it necessary to ask the skipped director what it runs. */
+  boolean mayBecomeSecondMaster(Member skipped) {
+    return leavesElection(skipped) || !newcomers(skipped).isEmpty();
+  }
+
+  private boolean isInSync(Member skipped) {
+    return all.stream().anyMatch(p -> p.state().livePeers().contains(skipped.address()));
+  }
+
+  /** {@link RolloutRules#splitBrain} covers a director that connection sync knows to be alive. */
+  private boolean leavesElection(Member skipped) {
+    return !isInSync(skipped)
+        && (sites.beside(skipped, all).stream()
+                .anyMatch(p -> !p.preview().disagreements().isEmpty())
+            || all.stream().anyMatch(p -> p.preview().droppedPeers().contains(skipped.address())));
+  }
+
+  private List<Participant> newcomers(Member skipped) {
+    return sites.beside(skipped, all).stream()
+        .filter(p -> p.preview().advertises() && !p.state().running().advertises())
+        .toList();
+  }
+
   /** Why it must not keep running with its old file; empty: it may, or it does not run. */
   List<String> secondMasters(Member skipped) {
-    boolean inSync = all.stream().anyMatch(p -> p.state().livePeers().contains(skipped.address()));
-    List<Participant> rivals = sites.beside(skipped, all);
-    // RolloutRules.splitBrain covers these for a director that connection sync knows to be alive.
-    boolean parts =
-        !inSync
-            && (rivals.stream().anyMatch(p -> !p.preview().disagreements().isEmpty())
-                || all.stream()
-                    .anyMatch(p -> p.preview().droppedPeers().contains(skipped.address())));
-    List<Participant> newcomers =
-        rivals.stream()
-            .filter(p -> p.preview().advertises() && !p.state().running().advertises())
-            .toList();
-    if (!parts && newcomers.isEmpty()) {
-      return List.of();
-    }
     Optional<RunningFiles> running = ask(skipped).filter(RunningFiles::advertises);
-    if (parts && running.isPresent()) {
+    if (leavesElection(skipped) && running.isPresent()) {
       return List.of(
           skipped.name()
               + " still runs, and with its old VRRP settings it would become a second master: run"
@@ -34,10 +42,10 @@ record LeftOut(List<Participant> all, SiteMap sites, Directors directors) {
     }
     // If it cannot be asked, it is taken to run what the others run.
     List<RunningFiles> views =
-        running.isPresent() || !inSync
+        running.isPresent() || !isInSync(skipped)
             ? running.stream().toList()
-            : rivals.stream().map(p -> p.state().running()).toList();
-    return newcomers.stream()
+            : sites.beside(skipped, all).stream().map(p -> p.state().running()).toList();
+    return newcomers(skipped).stream()
         .filter(newcomer -> views.stream().anyMatch(view -> omits(view, newcomer.member())))
         .map(newcomer ->
             skipped.name()

@@ -27,7 +27,7 @@ record NewAddresses(List<Participant> all, List<Member> members, Directors direc
                 "start sluice there and do not leave it out, or first remove that address");
           } else {
             notes.accept(
-                "%s must not start at %s again: change the others first, then copy %s to it"
+                "sluice on %s must not start again with its old address %s: change the others first, then copy %s to it"
                     .formatted(member.name(), old, witness.path(FileText.MAIN)));
           }
           break;

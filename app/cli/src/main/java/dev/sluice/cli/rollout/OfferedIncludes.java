@@ -33,12 +33,12 @@ public record OfferedIncludes(RuntimeDir runtime, Candidate candidate) implement
           }
           if (includes.stream().allMatch(include -> Path.of(include.name()).isAbsolute())) {
             note.accept(
-                "no included file is beside %s, so those in %s were read; 'apply --all' needs a copy of the whole folder"
+                "the folder of %s has none of its included files, so they were read from %s; 'apply --all' needs a copy of the whole folder"
                     .formatted(file, own));
           } else {
             write(main, includes);
             note.accept(
-                "the includes beside %s were read, as by 'apply --all'; without --all, 'apply' reads those in %s"
+                "the included files were read from the folder of %s, as 'apply --all' does; 'apply' without --all reads them from %s"
                     .formatted(file, own));
           }
         });

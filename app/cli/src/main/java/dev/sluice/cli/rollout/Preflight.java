@@ -78,13 +78,15 @@ final class Preflight {
     offer(states);
     // A site that is removed as a whole goes on with its own election.
     List<String> staying = members.stream().map(Member::name).toList();
-    removed.stream()
-        .filter(member -> !new SiteMap(running).isApart(member, staying))
-        .forEach(this::demandStopped);
+    List<Member> mustBeStopped =
+        removed.stream().filter(member -> !new SiteMap(running).isApart(member, staying)).toList();
     var leftOut = new LeftOut(all, sites, directors);
-    members.stream()
-        .filter(options::skips)
-        .forEach(member -> objections.refuseIfAny(leftOut.secondMasters(member)));
+    List<Member> doubtful =
+        members.stream().filter(options::skips).filter(leftOut::mayBecomeSecondMaster).toList();
+    directors.connectAll(mustBeStopped);
+    directors.connectAll(doubtful);
+    mustBeStopped.forEach(this::demandStopped);
+    doubtful.forEach(member -> objections.refuseIfAny(leftOut.secondMasters(member)));
     return new Result(all, left, untouched, Goal.lastNumber(states) + 1);
   }
 
@@ -109,6 +111,7 @@ final class Preflight {
   private Map<Member, Step.State> open() {
     Map<Member, Step.State> states = new LinkedHashMap<>();
     Map<String, String> unreachable = new LinkedHashMap<>();
+    directors.connectAll(members.stream().filter(member -> !options.skips(member)).toList());
     // Whatever their files say, two commands lock in the same order, so that one gets all locks.
     for (Member member : members.stream().sorted(Comparator.comparing(Member::address)).toList()) {
       if (options.skips(member)) {
@@ -160,7 +163,9 @@ final class Preflight {
       Optional<FileSet> files = goal.filesOf(member, states);
       if (state.running().trial() == RunningFiles.Trial.OPERATOR) {
         objections.refuseIfAny(
-            List.of(name + ": another file is on trial; end that with 'sluice rollback' there"));
+            List.of(
+                name
+                    + ": another file is on trial ('apply --confirm'); wait until that trial ends, or undo it with 'sluice rollback' there"));
       } else if (files.isEmpty() && back.missed(state)) {
         untouched.add(member);
       } else if (files.isEmpty()) {
@@ -233,7 +238,9 @@ final class Preflight {
       if (e.exitCode() != Agent.STOPPED && !options.skips(removed)) {
         objections.refuseUnlessForced(
             List.of(String.valueOf(e.getMessage())),
-            "the file removes it, so it would become a second master; if it is gone for good, add "
+            "the file removes "
+                + removed.name()
+                + ", which would become a second master if it still runs; if it is shut down permanently, add "
                 + RolloutOptions.skipping(List.of(removed.name())));
       }
       return;
@@ -270,11 +277,11 @@ final class Preflight {
       objections.refuseIfAny(
           List.of(
               director.name()
-                  + ": the includes match "
+                  + ": the include lines match "
                   + (preview.files().size() - 1)
-                  + " files there, but "
+                  + " files on that director, but "
                   + (expected - 1)
-                  + " here; write them as plain relative paths"));
+                  + " on this machine; use plain relative paths in the include lines"));
     }
     return forgotten;
   }

@@ -12,17 +12,22 @@ import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** A session with an agent that a command starts, here or through ssh. */
 final class ProcessSession implements Session {
   /** Enough to type a password, or to load the largest file. */
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(2);
 
   private static final int HEARTBEAT_SECONDS = 2;
   private static final int EXIT_SECONDS = 10;
   private static final int SSH_FAILED = 255;
   private static final int NOT_FOUND = 127;
+
+  /** What ssh says in batch mode where it would otherwise have asked a question. */
+  private static final Pattern LOGIN_REFUSED =
+      Pattern.compile("Permission denied|Host key verification failed|authentication failures");
 
   private final Process process;
   private final PrintStream input;
@@ -33,7 +38,9 @@ final class ProcessSession implements Session {
   private final ScheduledExecutorService writer =
       Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().factory());
 
+  private boolean asked;
   private boolean answered;
+  private boolean loginRefused;
   private @Nullable String lost;
 
   ProcessSession(List<String> command) {
@@ -53,10 +60,11 @@ final class ProcessSession implements Session {
   @Override
   public <T> T ask(Step step, Class<T> answer) {
     if (lost == null) {
+      asked = true;
       String request = Wire.request(step);
       writer.execute(() -> input.println(request));
       Optional<String> line =
-          output.until(PATIENCE).filter(text -> text.contains(Wire.MARK)).findFirst();
+          output.until(ANSWER_TIMEOUT).filter(text -> text.contains(Wire.MARK)).findFirst();
       if (line.isPresent()) {
         answered = true;
         return Wire.answer(line.get(), answer);
@@ -67,13 +75,19 @@ final class ProcessSession implements Session {
     throw CommandException.failed(lost);
   }
 
+  /** Whether the session has failed because ssh could connect, but could not log in. */
+  boolean loginRefused() {
+    return loginRefused;
+  }
+
   private String explainLoss() {
     if (!exits()) {
-      return "it has not answered for " + PATIENCE.toSeconds() + " s";
+      return "it has not answered for " + ANSWER_TIMEOUT.toSeconds() + " s";
     }
     List<String> lines =
         errors.until(Duration.ofSeconds(1)).filter(line -> !line.isBlank()).toList();
     String said = lines.isEmpty() ? "exit status " + process.exitValue() : lines.getLast().strip();
+    loginRefused = !answered && lines.stream().anyMatch(LOGIN_REFUSED.asPredicate());
     if (answered) {
       return "the connection was lost (" + said + ")";
     }
@@ -105,7 +119,8 @@ final class ProcessSession implements Session {
     if (!writer.isShutdown()) {
       writer.execute(input::close);
       writer.shutdown();
-      if (!exits()) {
+      // An agent that got no request has nothing to undo, and its ssh may still be connecting.
+      if (!asked || !exits()) {
         process.descendants().forEach(ProcessHandle::destroy);
         process.toHandle().destroy();
       }

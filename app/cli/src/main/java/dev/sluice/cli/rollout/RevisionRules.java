@@ -114,7 +114,13 @@ final class RevisionRules {
       remedy += "; then make your change in a new copy of the file";
     }
     if (!takesPart(missed)) {
-      remedy += ".\nThat needs " + ahead + "; to give up its change, use " + Preflight.FORCE;
+      remedy +=
+          ".\nThat command works only while "
+              + ahead
+              + " is reachable; to give up the change of "
+              + ahead
+              + " instead, use "
+              + Preflight.FORCE;
     }
     objections.refuseUnlessForced(
         List.of(
@@ -157,7 +163,7 @@ final class RevisionRules {
                 + "; if you mean to undo it, "
                 + (doubtful
                     ? "run the command on " + director.name()
-                    : "run 'touch " + apply.name() + "' first"));
+                    : "first mark the file as new with 'touch " + apply.name() + "'"));
         return;
       }
     }

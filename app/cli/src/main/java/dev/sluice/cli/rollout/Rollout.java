@@ -117,11 +117,23 @@ final class Rollout {
       new SyncRules(all, members).check(objections);
     }
     new RevisionRules(goal, all).check(objections);
-    objections.refuseUnlessForced(
-        rules.handEdits(goal),
-        "to keep the edits, first run 'sluice apply FILE --all' with that director's own file, there;\n"
-            + "to drop them, undo them there and reload ('sluice rollback' does that for the main"
-            + " file)");
+    objections.refuseUnlessForced(rules.handEdits(goal), remedyForHandEdits());
+  }
+
+  /**
+   * Applying an edited director's own file is not advised: that is refused too as soon as another
+   * director has different edits.
+   */
+  private String remedyForHandEdits() {
+    if (goal instanceof Goal.Apply apply && apply.origin().peer() == null) {
+      return "to keep the edits, merge them into "
+          + goal.name()
+          + " or its includes, copy the result over each edited file, and repeat this command\n"
+          + "to drop the edits, undo them on that director, run 'sluice reload' there, and repeat"
+          + " this command";
+    }
+    return "save the edits if you need them; then undo them on that director, run 'sluice reload'"
+        + " there, and repeat this command";
   }
 
   /** Returns why the change must not be confirmed. */

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,9 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
 
   /** A command that runs ssh itself, and not a script whose arguments we do not know. */
   private static final Pattern RUNS_SSH = Pattern.compile("(^|[\\s/'\"])ssh['\"]?(\\s|$)");
+
+  private static final Pattern ADVISED_COMMAND =
+      Pattern.compile("sluice (apply \\S+ --all|apply --from [\\w.-]+|rollback --all)");
 
   /** All that a remote shell gets to see; names and texts travel on standard input. */
   private static final List<String> AGENT = List.of("apply", "--agent", "-");
@@ -215,7 +219,7 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
             out::println,
             terminal.err()::println);
     RolloutAnswer outcome = runReportingSignals(rollout, terminal);
-    String summary = summary(goal, outcome);
+    String summary = withLoginOptions(summary(goal, outcome));
     if (json) {
       terminal.out().println(Api.toJson(outcome));
     } else if (outcome.result() == RolloutResult.DONE
@@ -231,7 +235,7 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
       outcome.reasons().forEach(reason -> out.println("overridden by --force: " + reason));
     } else {
       terminal.complain(summary);
-      outcome.reasons().forEach(reason -> terminal.err().println("  " + reason));
+      outcome.reasons().forEach(reason -> terminal.err().println("  " + withLoginOptions(reason)));
     }
     return switch (outcome.result()) {
       case DONE, POSSIBLE -> ExitCode.OK;
@@ -240,9 +244,22 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     };
   }
 
+  /** Without this command's --ssh and --sudo, an advised command could not reach the directors. */
+  private String withLoginOptions(String text) {
+    return withLoginOptions(
+        text, line.matchedOptionValue("--ssh", (String) null), line.hasMatchedOption("--sudo"));
+  }
+
+  static String withLoginOptions(String text, @Nullable String ssh, boolean sudo) {
+    String options =
+        (ssh == null ? "" : " --ssh=\"" + ssh.replaceAll("[\"$`\\\\]", "\\\\$0") + "\"")
+            + (sudo ? " --sudo" : "");
+    return ADVISED_COMMAND.matcher(text).replaceAll("$0" + Matcher.quoteReplacement(options));
+  }
+
   /** The agents end their trials when a signal ends this process, so it only has to say so. */
-  private static RolloutAnswer runReportingSignals(Rollout rollout, Terminal terminal) {
-    var hook = new Thread(() -> terminal.complain(rollout.interruption()));
+  private RolloutAnswer runReportingSignals(Rollout rollout, Terminal terminal) {
+    var hook = new Thread(() -> terminal.complain(withLoginOptions(rollout.interruption())));
     Runtime.getRuntime().addShutdownHook(hook);
     try {
       return rollout.run();
@@ -268,7 +285,7 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
                   ? ""
                   : "\nleft to do: " + left + "; repeat '" + goal.command() + "' when possible");
       case POSSIBLE ->
-          "dry run: nothing refuses "
+          "dry run: no reason was found to refuse "
               + goal.name()
               + (left.isEmpty() ? "" : ", with " + left + " left out")
               + "; no trial was run, and no director was touched";
@@ -290,23 +307,25 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     return ConfigEnvironment.ofThisMachine().isOwn(InetAddress.ofLiteral(member.address()));
   }
 
+  @SuppressWarnings("SystemConsoleNull") // JDK 25 returns null again
   private Session connect(Member member) {
-    return new ProcessSession(agent(member));
+    if (isLocal(member)) {
+      return new ProcessSession(localAgent());
+    }
+    String ssh = withTimeLimits(line.matchedOptionValue("--ssh", "ssh -T"));
+    if (RUNS_SSH.matcher(ssh).find()) {
+      return new SshSession(agent(ssh + " -o BatchMode=yes", member), agent(ssh, member));
+    }
+    // A script has no batch mode, and may ask a question whenever there is a terminal.
+    return System.console() == null
+        ? new ProcessSession(agent(ssh, member))
+        : new SshSession(null, agent(ssh, member));
   }
 
-  private List<String> agent(Member member) {
-    if (isLocal(member)) {
-      return localAgent();
-    }
+  private List<String> agent(String ssh, Member member) {
     // The local shell splits the operator's command, as for GIT_SSH_COMMAND.
     var command =
-        new ArrayList<>(
-            List.of(
-                "/bin/sh",
-                "-c",
-                withTimeLimits(line.matchedOptionValue("--ssh", "ssh -T")) + " \"$@\"",
-                "sh",
-                member.address()));
+        new ArrayList<>(List.of("/bin/sh", "-c", ssh + " \"$@\"", "sh", member.address()));
     command.addAll(sudo());
     command.add("sluice");
     command.addAll(AGENT);

@@ -228,7 +228,8 @@ final class SiteClients {
           Objects.requireNonNullElse(
               service.blindSpot,
               "its clients are forwarded, but sluice cannot see whether they are served");
-      case SUSPECT -> "it has too little traffic to be sure, but " + service.finding.evidence();
+      case SUSPECT ->
+          "it has too little traffic for a reliable result, but " + service.finding.evidence();
       case TOO_FEW -> {
         if (service.baseline.hadClients()) {
           yield service.blindSpot == null

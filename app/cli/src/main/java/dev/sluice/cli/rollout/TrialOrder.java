@@ -68,7 +68,11 @@ final class TrialOrder {
     Optional<List<Participant>> safe = search(Turn::isSafe);
     if (safe.isPresent()) {
       fault(usual, Turn::isSafe)
-          .map(fault -> "the order is " + names(safe.get()) + ", as otherwise " + words(fault))
+          .map(fault ->
+              "the trials run in the order "
+                  + names(safe.get())
+                  + ", because otherwise "
+                  + words(fault))
           .ifPresent(notes);
       return safe.get();
     }

@@ -114,7 +114,9 @@ final class VipGate {
     String lacks = server + " does not accept " + use.service();
     return switch (result) {
       case ACCEPTED -> new Verdict(Verdict.Result.PASSED, List.of());
-      case NOT_SENT -> notVerified(use, server, "it is this machine, or was not found on the link");
+      case NOT_SENT ->
+          notVerified(
+              use, server, "the server is this director itself, or was not found on the link");
       case SILENT ->
           of(
               Verdict.Result.FAILED,

@@ -153,10 +153,10 @@ class ConfigurationVerbsTest {
   void diffReadsTheIncludesThatApplyAllWouldInstall() throws IOException {
     String block = "cluster {\ndirector lb1 192.0.2.11\ndirector lb2 192.0.2.12\n}\n";
     Path _ = Files.writeString(other, block + "include d/*.conf\n");
-    assertThat(run("diff " + other).err()).contains("no included file is beside");
+    assertThat(run("diff " + other).err()).contains("has none of its included files");
     assertThat(offersInclude).isFalse();
     Path _ = Files.writeString(Files.createDirectory(folder.resolve("d")).resolve("web.conf"), "#");
-    assertThat(run("diff " + other).err()).contains("as by 'apply --all'");
+    assertThat(run("diff " + other).err()).contains("as 'apply --all' does");
     assertThat(offersInclude).isTrue();
     assertThat(leftOvers()).isEmpty();
     Path _ = Files.writeString(other, "include d/*.conf\n");

@@ -2,6 +2,7 @@ package dev.sluice.cli.rollout;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -18,5 +19,14 @@ class RolloutCallTest {
   void sshKeepsItsTimeLimitsAndAScriptItsArguments(String given, String run) {
     assertThat(RolloutCall.withTimeLimits(given))
         .isEqualTo(run.replace("LIMITS", "-o ConnectTimeout=10 -o ServerAliveInterval=5"));
+  }
+
+  @Test
+  void anAdvisedCommandLogsInLikeThisOne() {
+    String advice = "repeat 'sluice apply new.conf --all' or run 'sluice status'";
+    assertThat(RolloutCall.withLoginOptions(advice, null, false)).isEqualTo(advice);
+    assertThat(RolloutCall.withLoginOptions(advice, "ssh -i $KEY", true))
+        .isEqualTo(
+            "repeat 'sluice apply new.conf --all --ssh=\"ssh -i \\$KEY\" --sudo' or run 'sluice status'");
   }
 }

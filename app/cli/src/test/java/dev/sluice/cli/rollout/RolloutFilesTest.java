@@ -66,7 +66,7 @@ class RolloutFilesTest extends RolloutRig {
             .toList();
     run(new Goal.Apply("new.conf", new FileSet(files), Map.of(), null), MEMBERS);
     machines.forEach(machine -> assertThat(machine.secret).containsExactly("web"));
-    assertThat(printed).contains("  /etc/web becomes as private as its source");
+    assertThat(printed).contains("  /etc/web gets stricter permissions, like your file");
   }
 
   @ParameterizedTest

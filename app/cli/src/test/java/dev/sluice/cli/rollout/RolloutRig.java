@@ -32,6 +32,7 @@ abstract class RolloutRig {
 
   final List<FakeMachine> machines = new ArrayList<>();
   final List<String> changes = new ArrayList<>();
+  final List<Member> dialed = new ArrayList<>();
   Runnable atStep = () -> {};
   UnaryOperator<String> editAnswer = line -> line;
   boolean killed;
@@ -94,6 +95,7 @@ abstract class RolloutRig {
   }
 
   Session connect(Member member) {
+    dialed.add(member);
     FakeMachine machine =
         machines.stream()
             .filter(m -> m.member.name().equals(member.name()))

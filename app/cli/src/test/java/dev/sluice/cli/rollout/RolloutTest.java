@@ -6,6 +6,7 @@ import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.cli.command.CommandException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -254,7 +255,7 @@ class RolloutTest extends RolloutRig {
             run(new Goal.Apply("new.conf", FakeMachine.set(B), Map.of("lb2", 4), null), MEMBERS)
                 .reasons()
                 .getFirst())
-        .containsPattern("\\b2 files there, but 3 here");
+        .containsPattern("\\b2 files on that director, but 3 on this machine");
   }
 
   @Test
@@ -291,5 +292,55 @@ class RolloutTest extends RolloutRig {
     var large = Map.of("", "ä\n".repeat(100_000), "web", "1");
     apply(large);
     assertAllHave(large);
+  }
+
+  @Test
+  void aFileThatWasEditedAgainAfterAReloadCanBeApplied() {
+    apply(B);
+    lb(1).disk.put("", "first edit");
+    lb(1).reload();
+    lb(1).disk.put("", "second edit");
+    Map<String, String> edited = lb(1).files();
+    assertThat(apply(edited).result()).isEqualTo(RolloutResult.DONE);
+    assertAllHave(edited);
+  }
+
+  @Test
+  void theAdviceForDifferentEditsOnTwoDirectorsEndsTheRefusal() {
+    apply(B);
+    for (int number : List.of(1, 2)) {
+      lb(number).disk.put("", "edit " + number);
+      lb(number).reload();
+    }
+    Map<String, String> merged = new HashMap<>(B);
+    merged.put("", "edit 1, edit 2");
+    assertRefused(merged, "lb1: ", "lb2: ", "copy the result over each edited file");
+    lb(1).disk.putAll(merged);
+    assertRefused(merged, "lb2: ");
+    lb(2).disk.putAll(merged);
+    assertThat(apply(merged).result()).isEqualTo(RolloutResult.DONE);
+    assertAllHave(merged);
+  }
+
+  @Test
+  void anOlderDaemonsWarningOfTheKeyThatIsAboutToBeSentIsNotPrinted() {
+    lb(2).disk.remove(FakeMachine.KEY);
+    editAnswer =
+        line ->
+            line.replace("\"remarks\":[]", "\"remarks\":[\"there is no key file /k\",\"other\"]");
+    apply(B);
+    assertThat(printed.subList(printed.indexOf("lb2:"), printed.size()))
+        .contains("  " + FakeMachine.KEY + " added", "  other")
+        .noneMatch(line -> line.contains("no key file"));
+  }
+
+  @Test
+  void allDirectorsAreDialedBeforeTheFirstAnswerIsAwaited() {
+    List<Integer> dialedAtEachStep = new ArrayList<>();
+    atStep = () -> dialedAtEachStep.add(dialed.size());
+    lb(1).reachable = false;
+    lb(2).reachable = false;
+    assertRefused(B, "lb1: no route", "lb2: no route");
+    assertThat(dialedAtEachStep).containsOnly(3);
   }
 }

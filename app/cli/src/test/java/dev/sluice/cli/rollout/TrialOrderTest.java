@@ -130,7 +130,7 @@ class TrialOrderTest extends RolloutRig {
     apply(B);
     assertThat(printed)
         .contains(
-            "the order is lb3, lb1, lb2, as otherwise the trial on lb2 would move vrrp_instance web1 to lb2");
+            "the trials run in the order lb3, lb1, lb2, because otherwise the trial on lb2 would move vrrp_instance web1 to lb2");
   }
 
   @Test
@@ -183,7 +183,9 @@ class TrialOrderTest extends RolloutRig {
     assertRefused(B, "lb2 still has " + OLD);
     lb(2).reachable = false;
     assertThat(apply(B).left()).containsExactly("lb2");
-    assertThat(printed).anyMatch(line -> line.startsWith("lb2 must not start at " + OLD));
+    assertThat(printed)
+        .anyMatch(line ->
+            line.startsWith("sluice on lb2 must not start again with its old address " + OLD));
   }
 
   @Test

@@ -43,7 +43,10 @@ public final class FileFaults {
     return List.copyOf(faults);
   }
 
-  /** A line for each warning that the running file does not have, wherever it is in the file. */
+  /**
+   * A line for each warning that the running file does not have, wherever it is in the file. A
+   * missing key is left out, because {@code apply --all} sends the key or refuses the change.
+   */
   static List<String> newWarnings(LoadResult running, LoadResult next) {
     Set<String> known =
         running.diagnostics().stream().map(Diagnostic::message).collect(Collectors.toSet());
@@ -52,6 +55,7 @@ public final class FileFaults {
             .filter(d -> d.severity() == Diagnostic.Severity.WARNING)
             .filter(
                 d -> !d.code().equals(LoadResult.IGNORED_BY_IPVS) && !known.contains(d.message()))
+            .filter(d -> !d.code().equals(LoadResult.NO_SYNC_KEY))
             .map(d -> "warning: " + problem(d).sentence())
             .toList();
     return all.size() <= MOST

@@ -39,4 +39,15 @@ class NewWarningsTest {
         .contains("with DR the port cannot change: 81 is not 80; 80 is used");
     assertThat(FileFaults.newWarnings(load(wrong), load("# moved\n" + wrong))).isEmpty();
   }
+
+  @Test
+  void theKeyThatTheCommandSendsIsNotReportedAsMissing() {
+    LoadResult next =
+        ConfigLoader.parse(
+            "new.conf",
+            "connection_sync {\n key /nonexistent/sync.key\n peer 192.0.2.12\n}\n",
+            ConfigEnvironment.ofThisMachine());
+    assertThat(next.diagnostics()).anyMatch(d -> d.code().equals(LoadResult.NO_SYNC_KEY));
+    assertThat(FileFaults.newWarnings(load(FILE), next)).noneMatch(w -> w.contains("sync.key"));
+  }
 }
