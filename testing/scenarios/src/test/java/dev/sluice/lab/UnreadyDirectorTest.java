@@ -94,7 +94,7 @@ class UnreadyDirectorTest {
     assertThat(forced.status()).as(forced.err()).isZero();
     assertThat(forced.out() + forced.err()).contains(B + " is MASTER of web", SERVICE);
     assertThat(forced.out())
-        .contains("this director stays on standby until 'sluice undrain director'");
+        .contains("this director stays drained until 'sluice undrain director'");
     lab.await("b to have the address", () -> pair.b.holds(VIP));
     assertThat(a.verb("status").out()).contains("drained for");
 

@@ -216,7 +216,7 @@ public final class DirectorCall {
               back
                   ? ""
                   : (moves.isEmpty() ? "this director had no VIP to move; " : "")
-                      + "this director stays on standby until "
+                      + "this director stays drained until "
                       + until;
           default -> answer.reason() == null ? "" : answer.reason();
         };
@@ -260,7 +260,7 @@ public final class DirectorCall {
       case POSSIBLE ->
           names
               + (back
-                  ? " would no longer be on standby"
+                  ? " would no longer be drained"
                   : move.master() == null
                       ? " would be released, for any other director to take over: " + move.reason()
                       : " would go to " + move.master());
