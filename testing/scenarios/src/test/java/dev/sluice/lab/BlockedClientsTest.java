@@ -45,6 +45,9 @@ class BlockedClientsTest {
     // The backup takes the command, and the master drops the packets.
     fail2ban(b, "actionban", "-1");
     lab.await("a to have the block", () -> networks(a).equals(List.of(ROGUE + "/32")));
+    // Without actionflush, a stopping fail2ban would run actionunban for each of its addresses.
+    fail2ban(b, "actionflush", "-1");
+    assertThat(networks(b)).containsExactly(ROGUE + "/32");
     assertBlocked(lab, a, rogue);
     assertThat(a.verb("which", ROGUE, VIP + ":80").out()).contains("sluice unblock " + ROGUE);
     assertThat(a.verb("status").out()).contains("1 block of clients");
@@ -116,6 +119,7 @@ class BlockedClientsTest {
             .replace("<sluice>", Requirements.launcher().toString())
             .replace("<options>", "--runtime-dir " + director.runtimeDirectory())
             .replace("<ip>", ROGUE)
+            .replace("<restored>", "0")
             .replace("<bantime>", seconds);
     director.host().exec("sh", "-c", command);
   }
