@@ -109,6 +109,11 @@ final class ApplicationClients implements AutoCloseable {
     return servers(output).stream().findFirst().orElse("");
   }
 
+  /** Returns psql's error messages for a login at the writer's port of the VIP. */
+  String logInWithoutPassword(String user) {
+    return host.run(servers.psql(), "-Xwl", "-h", VIP, "-U", user).err();
+  }
+
   Session open(Service service) throws IOException {
     int number = numbers.incrementAndGet();
     List<String> command =
@@ -170,7 +175,9 @@ final class ApplicationClients implements AutoCloseable {
   }
 
   private List<String> psql(int port, String... more) {
-    String uri = "postgres://postgres@%s:%d/postgres?connect_timeout=30".formatted(VIP, port);
+    String uri =
+        "postgres://postgres:%s@%s:%d/postgres?connect_timeout=30"
+            .formatted(ApplicationServers.PASSWORD, VIP, port);
     List<String> command = new ArrayList<>(List.of(servers.psql(), "-XAtq", "-d", uri));
     command.addAll(List.of(more));
     return command;

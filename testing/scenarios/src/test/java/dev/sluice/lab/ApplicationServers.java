@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Assumptions;
  */
 final class ApplicationServers implements AutoCloseable {
   static final String VIP = "192.0.2.10";
+  static final String PASSWORD = "secret";
 
   private static final List<String> AS_POSTGRES =
       List.of("setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups");
@@ -27,6 +28,7 @@ final class ApplicationServers implements AutoCloseable {
   private final Segment lan;
   private final Path postgres = postgresPrograms();
   private final Path messages;
+  private final Map<String, String> preparations;
   private final Map<String, Server> servers = new LinkedHashMap<>();
 
   /** A machine and its program. */
@@ -58,7 +60,7 @@ final class ApplicationServers implements AutoCloseable {
   }
 
   /** Starts all but the databases. */
-  ApplicationServers(Lab lab, Segment lan) throws IOException {
+  ApplicationServers(Lab lab, Segment lan, ApplicationRecipes recipes) throws IOException {
     Requirements.tool("dnsmasq", "dnsmasq-base");
     Requirements.tool("rsyslogd", "rsyslog");
     Requirements.tool("vsftpd", "vsftpd");
@@ -66,6 +68,7 @@ final class ApplicationServers implements AutoCloseable {
     Requirements.tool("nft", "nftables");
     this.lab = lab;
     this.lan = lan;
+    preparations = recipes.serverCommands();
     messages = Files.createFile(lab.folder("syslog").resolve("messages"));
     // PostgreSQL refuses to run as root.
     Files.setPosixFilePermissions(
@@ -73,7 +76,7 @@ final class ApplicationServers implements AutoCloseable {
     for (int n = 1; n <= 2; n++) {
       add("dns" + n, 40 + n, dnsmasq("dns" + n));
       add("log" + n, 50 + n, rsyslog("log" + n));
-      add("ftp" + n, 60 + n, vsftpd("ftp" + n));
+      add("ftp" + n, 60 + n, vsftpd("ftp" + n, recipes.vsftpdSettings()));
     }
   }
 
@@ -132,7 +135,7 @@ final class ApplicationServers implements AutoCloseable {
         Path.of(primary, "pg_hba.conf"),
         """
         host all postgres 127.0.0.1/32 trust
-        host all postgres %s/32 trust
+        host all all %s/32 md5
         host all sluice 192.0.2.11/32 trust
         host all sluice 192.0.2.12/32 trust
         host replication postgres 192.0.2.32/31 trust
@@ -158,8 +161,10 @@ final class ApplicationServers implements AutoCloseable {
       String data = folder.resolve(name).toString();
       add(name, 30 + n, asPostgres(postgres + "/postgres", "-D", data, "--cluster_name=" + name));
     }
-    lab.await(
-        "the primary", () -> sql("db1", "CREATE USER sluice; CREATE TABLE t ()").status() == 0);
+    String setup =
+        "CREATE USER sluice; ALTER USER postgres PASSWORD '%s'; CREATE TABLE t ()"
+            .formatted(PASSWORD);
+    lab.await("the primary", () -> sql("db1", setup).status() == 0);
     for (String replica : List.of("db2", "db3")) {
       lab.await(replica + " to replicate", () -> sql(replica, "TABLE t").status() == 0);
     }
@@ -182,8 +187,13 @@ final class ApplicationServers implements AutoCloseable {
 
   private void add(String name, int number, List<String> command) {
     String address = "192.0.2." + number;
-    servers.put(
-        name, new Server(lossy(lan.join(lab.host(name), address + "/24")), address, command));
+    Host host = lossy(lan.join(lab.host(name), address + "/24"));
+    if (preparations.containsKey(address)) {
+      host.exec("sh", "-ec", preparations.get(address));
+      // With direct routing, a server replies to the clients itself.
+      host.ip("route", "add", ApplicationClients.FTP_CLIENTS, "via", "192.0.2.9");
+    }
+    servers.put(name, new Server(host, address, command));
   }
 
   private static List<String> dnsmasq(String name) {
@@ -216,7 +226,7 @@ final class ApplicationServers implements AutoCloseable {
     return List.of("rsyslogd", "-n", "-iNONE", "-f", file.toString());
   }
 
-  private List<String> vsftpd(String name) throws IOException {
+  private List<String> vsftpd(String name, String settings) throws IOException {
     Path files = lab.folder(name + "/files");
     Files.writeString(files.resolve("name"), name + "\n");
     Path file =
@@ -228,11 +238,9 @@ final class ApplicationServers implements AutoCloseable {
             anonymous_enable=YES
             anon_root=%s
             secure_chroot_dir=%s
-            pasv_address=%s
-            pasv_min_port=50000
-            pasv_max_port=60000
+            %s\
             """
-                .formatted(files, lab.folder(name + "/empty"), VIP));
+                .formatted(files, lab.folder(name + "/empty"), settings));
     return List.of("vsftpd", file.toString());
   }
 

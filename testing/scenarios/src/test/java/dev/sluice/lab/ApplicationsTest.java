@@ -14,7 +14,6 @@ import dev.sluice.lab.ApplicationClients.Service;
 import dev.sluice.lab.ApplicationClients.Session;
 import dev.sluice.lab.ApplicationServers.Server;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -23,7 +22,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -82,16 +80,20 @@ class ApplicationsTest {
     this.lab = lab;
     lan = lab.segment("lan");
     Host client = ApplicationServers.lossy(lan.join(lab.host("client"), "192.0.2.9/24"));
-    try (var allServers = new ApplicationServers(lab, lan);
+    var recipes = new ApplicationRecipes();
+    try (var allServers = new ApplicationServers(lab, lan, recipes);
         var allClients = new ApplicationClients(client, allServers)) {
       servers = allServers;
       clients = allClients;
-      String file = configuration();
+      String file = configuration(recipes);
       Director lb1 = director(1, file);
       Director lb2 = director(2, file);
       servers.startDatabases();
       victims = Stream.of(Service.values()).map(s -> servers.get(s.victim)).distinct().toList();
       awaitPair(lb1, lb2);
+      assertThat(clients.logInWithoutPassword("sluice"))
+          .as("the checks' user needs a password through the VIP")
+          .contains("no password supplied");
       clients.start();
 
       drain(lb1);
@@ -347,19 +349,10 @@ class ApplicationsTest {
     });
   }
 
-  private String configuration() throws IOException {
+  private String configuration(ApplicationRecipes recipes) throws IOException {
     Path key = lab.folder("etc").resolve("sync.key");
     SyncKey.writeTo(key);
-    String page =
-        Files.readString(Requirements.repository().resolve("docs/how-to/applications.md"));
-    // The recipes below the table are for other networks.
-    String recipes = page.substring(0, page.indexOf("\n## What clients notice"));
-    return Pattern.compile("(?ms)^```conf\\n(.*?)^```$")
-        .matcher(recipes)
-        .results()
-        // These servers have no VIP on their loopback. The page says that all run with full NAT.
-        .map(block -> block.group(1).replace("lb_kind DR", "lb_kind FNAT"))
-        .collect(Collectors.joining("", PAIR.replace("KEY", key.toString()), ""));
+    return PAIR.replace("KEY", key.toString()) + recipes.services();
   }
 
   private Director director(int number, String file) {
