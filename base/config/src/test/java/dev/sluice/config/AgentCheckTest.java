@@ -40,7 +40,7 @@ final class AgentCheckTest {
 
   @Test
   void anAgentDoesNotReplaceTheAutomaticCheck() {
-    LoadResult result = load("auto_check", AGENT);
+    LoadResult result = load("auto_check", "weight 100\n" + AGENT);
     assertThat(codes(result)).isEmpty();
     assertThat(server(result).checkers())
         .extracting(Checker::keyword)
@@ -49,7 +49,7 @@ final class AgentCheckTest {
 
   @Test
   void anAgentAloneIsNoHealthCheck() {
-    LoadResult result = load("", AGENT);
+    LoadResult result = load("", "weight 100\n" + AGENT);
     assertThat(codes(result)).containsExactly("no-check");
     assertThat(server(result).healthChecks()).isEmpty();
   }

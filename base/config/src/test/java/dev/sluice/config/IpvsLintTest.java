@@ -39,7 +39,7 @@ class IpvsLintTest {
     "allow 10.0.0.0/8, allow or deny, ipvs-unserved",
     "deny 10.0.0.0/8, allow or deny, ipvs-unserved",
     "lost_server reset, lost_server, ipvs-ignored",
-    "timeout_udp 5, timeouts of its own, ipvs-ignored",
+    "timeout_udp 5, its own connection timeouts, ipvs-ignored",
     "max_new_connections 9, max_new_connections, ipvs-ignored",
     "max_new_connections_per_client 9, max_new_connections_per_client, ipvs-ignored",
     "redispatch, redispatch, ipvs-ignored",

@@ -36,7 +36,8 @@ class OwnAddressTest {
   @Test
   void theOnlyAddressOfAnInterfaceIsNoVirtualOne() {
     assertThat(complaints("", "10.0.0.1"))
-        .containsExactly("the virtual address 10.0.0.1 is the machine's own on eth0");
+        .containsExactly(
+            "the virtual address 10.0.0.1 is also this machine's permanent address on eth0");
   }
 
   /** A MASTER looks like this, whichever program made it one. */

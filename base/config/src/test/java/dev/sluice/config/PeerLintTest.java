@@ -54,7 +54,7 @@ class PeerLintTest {
   @Test
   void aDeadBackupMustBeNoFaultOfTheMaster() {
     assertThat(complaints("peer-is-fault", "10.0.0.2", "track_bfd {\nother\n}"))
-        .containsExactly("bfd_instance other is with the other router of this instance");
+        .containsExactly("bfd_instance other monitors the other router of this instance");
     assertThat(complaints("peer-is-fault", "10.0.0.2", "track_bfd {\nother weight 10\n}"))
         .isEmpty();
     assertThat(complaints("peer-is-fault", "10.0.0.2", "track_bfd {\n@sluice other fused\n}"))

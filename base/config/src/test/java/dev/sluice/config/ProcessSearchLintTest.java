@@ -75,7 +75,7 @@ class ProcessSearchLintTest {
   @Test
   void theLineThatWorksIsNamed() {
     String compat = "; or install sluice-compat, which starts the daemon as keepalived";
-    String name = "process_name keepalived in global_defs" + compat;
+    String name = "write process_name keepalived in global_defs" + compat;
     String search = "use 'pgrep -x keepalived' or 'pkill -x keepalived'";
     assertThat(remedies("", "killall -0 keepalived")).containsExactly(name);
     assertThat(remedies("", "/usr/bin/killall -s 0 keepalived")).containsExactly(name);

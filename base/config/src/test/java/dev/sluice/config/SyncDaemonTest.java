@@ -47,9 +47,9 @@ class SyncDaemonTest {
   @Test
   void warnsWhereAnybodyIsBelieved() {
     assertThat(complaints("eth1 VI_1"))
-        .containsExactly("connections are accepted from any machine on eth1");
+        .containsExactly("lvs_sync_daemon accepts sync datagrams from any machine on eth1");
     assertThat(complaints("eth0 group ff02::81"))
-        .containsExactly("connections are accepted from any machine on eth0");
+        .containsExactly("lvs_sync_daemon accepts sync datagrams from any machine on eth0");
     assertThat(load("eth1").verdict().exitStatus()).isZero(); // keepalived says nothing
   }
 

@@ -4,6 +4,7 @@ import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.diagnose.firewall.FirewallRule;
 import dev.sluice.diagnose.firewall.MarkingRule;
 import dev.sluice.diagnose.firewall.SourceNat;
@@ -197,7 +198,9 @@ final class ForwardingCheck {
                     + "' does not hide clients from NAT servers: forwarded packets bypass netfilter,"
                     + " so servers reply to the client's address and must route through this machine",
                 "'lb_kind FNAT' instead of NAT: servers see an address of this director, as with"
-                    + " the rule; or on each server: "
+                    + " the rule ("
+                    + FullNat.CAVEAT
+                    + "); or on each server: "
                     + Permanent.network(
                         "ip route replace default via "
                             + (ours == null ? "THIS MACHINE" : Addresses.text(ours)))));

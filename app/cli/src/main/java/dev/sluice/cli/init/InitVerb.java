@@ -7,6 +7,7 @@ import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.doctor.DoctorVerb;
 import dev.sluice.cli.verbs.VerbLine;
 import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.daemon.reload.ConfigurationPlace;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.FileError;
@@ -55,7 +56,11 @@ public final class InitVerb implements Verb {
     option(spec, "--server", "ADDRESS", "a real server, which may be a director; may be repeated");
     option(
         spec, "--program", "NAME", "instead of servers: a program on the directors, such as nginx");
-    option(spec, "--method", "METHOD", "forwarding by DR, NAT or FNAT (default: DR)");
+    option(
+        spec,
+        "--method",
+        "METHOD",
+        "forwarding by DR, NAT or FNAT (default: DR); " + FullNat.CAVEAT);
     option(spec, "--router-id", "ID", "the VRRP router ID, 1 to 255 (default: 51)");
     spec.addOption(
         OptionSpec.builder("--key")

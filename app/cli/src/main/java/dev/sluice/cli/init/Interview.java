@@ -99,7 +99,9 @@ final class Interview {
     var method =
         value(
             "--method",
-            complete || !forwards ? "" : "Forwarding: DR (servers in this network), NAT or FNAT",
+            complete || !forwards
+                ? ""
+                : "Forwarding: DR (servers in this network), NAT, or FNAT (servers trust and limit all clients as one neighbor)",
             "DR",
             words -> method(one(words), backend.servers(), directors));
     int id = value("--router-id", "", "51", words -> number(one(words), 255));

@@ -149,7 +149,14 @@ record NewCluster(
              add a gateway for them to virtual_ipaddress, as in '10.0.0.1/24 dev eth1'.
              Clients must be in another network than the servers.
           """;
-      case FNAT -> "They need no other change.\n";
+      case FNAT ->
+          """
+          Full NAT needs no change to their network.
+             Warning: the servers see every client at an address of the director, so they trust
+             and limit all clients as one neighbor. Before you send clients, check what they allow
+             their own network (DNS recursion, mail relaying, logins without a password), and
+             their limits and bans per address. DR and NAT keep the client's address.
+          """;
     };
   }
 

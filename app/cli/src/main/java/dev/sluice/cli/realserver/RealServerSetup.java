@@ -3,6 +3,7 @@ package dev.sluice.cli.realserver;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.realserver.KernelSettings.Held;
 import dev.sluice.cli.realserver.RealServerChanges.Change;
+import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.linux.Addresses;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -183,7 +184,9 @@ public final class RealServerSetup {
                         + module
                         + " module, or it may not be loaded from here; try 'modprobe "
                         + module
-                        + "', or leave out --tunnel and let the directors use DR in this network, and 'lvs_method FNAT' from others"));
+                        + "', or leave out --tunnel and let the directors use DR in this network, and 'lvs_method FNAT' from others ("
+                        + FullNat.CAVEAT
+                        + ")"));
     if (!up) {
       memory.links().add(link);
       file.write(memory);

@@ -138,6 +138,14 @@ class InitTest {
   }
 
   @Test
+  void fullNatComesWithAWarning() {
+    String options = PAIR + "--vip 192.0.2.10 --server 192.0.2.21";
+    assertThat(interview(options + " --method FNAT", null).remainingSteps(folder))
+        .contains("limit all clients as one neighbor");
+    assertThat(interview(options, null).remainingSteps(folder)).doesNotContain("neighbor");
+  }
+
+  @Test
   void eachFirewallOpensTheSyncPortForUdp() {
     assertThat(
             interview(PAIR + "--vip 192.0.2.10 --server 192.0.2.21", null).remainingSteps(folder))

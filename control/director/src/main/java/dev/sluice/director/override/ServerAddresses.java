@@ -2,6 +2,7 @@ package dev.sluice.director.override;
 
 import dev.sluice.api.input.Names;
 import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
@@ -67,7 +68,9 @@ public final class ServerAddresses {
           Addresses.endpoint(server.getAddress(), server.getPort())
               + " is of another address family than "
               + ServiceNames.label(service)
-              + ": only a service with 'lb_kind FNAT' or TUN can have such a server");
+              + ": only a service with 'lb_kind FNAT' or TUN can have such a server ("
+              + FullNat.CAVEAT
+              + ")");
     }
     requireUsablePort(service, server.getPort());
     if (!service.realServers().isEmpty()

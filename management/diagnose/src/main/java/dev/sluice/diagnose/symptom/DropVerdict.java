@@ -7,6 +7,7 @@ import static dev.sluice.api.problem.ProblemCode.LOCAL_PORTS_EXHAUSTED;
 import static dev.sluice.api.problem.ProblemCode.LOCAL_PORTS_LOW;
 
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.config.model.forwarding.FullNat;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Map;
@@ -45,7 +46,9 @@ public enum DropVerdict {
   COLLISION(
       Fault.of(
           "a client has another connection from the same source port to the same real server, through another NAT service or to another port of this one",
-          "give each service its own port or address on the servers, or use 'lb_kind FNAT' with one port in each service")),
+          "give each service its own port or address on the servers, or use 'lb_kind FNAT' with one port in each service ("
+              + FullNat.CAVEAT
+              + ")")),
   NO_PORT(
       Fault.of(
           "full NAT has no free local port",

@@ -6,6 +6,7 @@ import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.ClientCounts;
 import dev.sluice.api.status.ClientRates;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.DirectorView;
@@ -232,7 +233,9 @@ final class MissingReplies {
     }
     return listens
         + (nat
-            ? "; with NAT, the servers' gateway to the clients must be this director, or use 'lb_kind FNAT'"
+            ? "; with NAT, the servers' gateway to the clients must be this director, or use 'lb_kind FNAT' ("
+                + FullNat.CAVEAT
+                + ")"
             : "")
         + (mayBeOneWay ? "; if the protocol has no replies, add 'ops' to the virtual_server" : "");
   }

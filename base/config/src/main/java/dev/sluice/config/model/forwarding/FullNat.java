@@ -19,6 +19,10 @@ public record FullNat(
   /** Nothing is said. */
   public static final FullNat PLAIN = new FullNat(List.of(), ClientAddress.HIDDEN);
 
+  /** The warning that belongs in every message that proposes full NAT. */
+  public static final String CAVEAT =
+      "with full NAT, servers trust and limit all clients as one neighbor";
+
   public FullNat {
     localAddresses = List.copyOf(localAddresses);
     trusted = List.copyOf(trusted);

@@ -5,6 +5,7 @@ import dev.sluice.config.model.address.Announce;
 import dev.sluice.config.model.address.Announce.RoutingDaemon;
 import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.service.VirtualServer;
@@ -157,7 +158,9 @@ public final class AnnounceBuilder extends BlockValues {
             "announced-nat",
             "virtual_server " + service.key() + " has lb_kind NAT, and its address is announced",
             "a server replies through one director, no matter which one the client used",
-            "lb_kind DR or TUN; FNAT where connections may end with their director");
+            "use lb_kind DR or TUN, or FNAT if connections may end when their director stops ("
+                + FullNat.CAVEAT
+                + ")");
       }
     }
     // Groups and marks have their addresses elsewhere: the daemon judges those.

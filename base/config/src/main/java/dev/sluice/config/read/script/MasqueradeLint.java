@@ -3,6 +3,7 @@ package dev.sluice.config.read.script;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.table.ScriptCommand;
 import dev.sluice.config.text.Diagnostics;
@@ -47,8 +48,9 @@ final class MasqueradeLint {
                 + (inArguments ? "" : ": '" + rule.group().strip() + "'"),
             "packets to real servers bypass netfilter here, so servers see the clients'"
                 + " addresses and must reply through this director",
-            "lb_kind FNAT instead of NAT: servers see an address of this director, as with the"
-                + " rule");
+            "use lb_kind FNAT instead of NAT, so that servers see an address of this director, as with the rule ("
+                + FullNat.CAVEAT
+                + ")");
         return;
       }
     }

@@ -132,8 +132,8 @@ final class ProcessSearchLint {
       diagnostics.lint(
           command.word().at(),
           LoadResult.OWN_PROCESS,
-          place + " searches processes by a word that sluice's JVM has, too",
-          "a test there may pass while its service is dead, and a kill may hit sluice",
+          place + " searches for processes by a word that also matches sluice's Java process",
+          "a check in that script may pass although its service is dead, and a kill command may stop sluice",
           "use the service's pid file, port or main class");
     }
     if (Stream.of("keepalive", "sluice", ".pid").noneMatch(line::contains)) {
@@ -186,7 +186,7 @@ final class ProcessSearchLint {
               + tool
               + (way == Way.PROGRAM ? " by the path of its program" : "")
               + ", which misses this daemon",
-          "a stop there causes no failover, and a test there fails",
+          "the script cannot stop the daemon to cause a failover, and takes the running daemon for dead",
           remedy);
     }
   }
@@ -196,7 +196,7 @@ final class ProcessSearchLint {
     boolean keepalived = name.equals(KeepalivedCompat.NAME);
     boolean started = keepalived && environment.startedAsKeepalived();
     boolean named = processName == null ? started : processName.equals(name);
-    String rename = "process_name " + name + " in global_defs";
+    String rename = "write process_name " + name + " in global_defs";
     String byName =
         "use 'pgrep -x " + name + "' or 'pkill -x " + name + "'" + (named ? "" : ", and " + rename);
     String orCompat = keepalived && !started ? "; or " + COMPAT : "";

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DirectorServerLint {
   private static final String REMEDY =
-      "lb_kind DR, with the service's port in each real_server; sluice then prepares the directors"
+      "use lb_kind DR, with the service's port in each real_server; sluice then prepares the directors"
           + " itself";
 
   private final List<Cluster.Director> directors;

@@ -30,8 +30,7 @@ import org.jspecify.annotations.Nullable;
 /** Warnings about services with full NAT, as far as the file and this machine's devices tell. */
 final class FullNatLint {
   private static final String MOVING_ADDRESS =
-      "virtual_ipaddress_excluded { ADDRESS dev DEVICE } in a vrrp_instance, on the way to the"
-          + " servers";
+      "add a free address of the servers' network to the vrrp_instance: virtual_ipaddress_excluded { ADDRESS dev DEVICE }";
 
   private final Configuration configuration;
   private final Context context;
@@ -98,9 +97,9 @@ final class FullNatLint {
       diagnostics.lint(
           b.at,
           "full-nat-sctp",
-          "virtual_server " + b.label() + " is for SCTP, and lb_kind FNAT for TCP and UDP",
-          "nobody is served",
-          "lb_kind DR, NAT or TUN");
+          "virtual_server " + b.label() + " uses SCTP, but lb_kind FNAT supports only TCP and UDP",
+          "the service serves no clients",
+          "use lb_kind DR, NAT or TUN");
       return;
     }
     if (FullNatKeywords.isOverridden(b)) {
@@ -111,7 +110,7 @@ final class FullNatLint {
               + b.label()
               + " has several lines that pass the client's address to servers",
           "only this last one applies",
-          "proxy_protocol or toa, whichever the servers expect");
+          "keep only proxy_protocol or toa, whichever the servers expect");
     }
     checkPortRange(b);
     checkToa(b, service);
@@ -166,8 +165,8 @@ final class FullNatLint {
           b.at(PROXY_PROTOCOL),
           "client-address-unused",
           "virtual_server " + b.label() + " has no server with lb_kind FNAT",
-          "servers see the client's own address, and get nothing in front of its data",
-          "lb_kind FNAT, or remove the line");
+          "servers see the client's own address, and get no PROXY header or TOA option",
+          "remove the line, which applies only to full NAT");
     }
     if (b.has(LOCAL_ADDRESS) || b.has(LADDR_GROUP_NAME)) {
       diagnostics.lint(
@@ -175,7 +174,7 @@ final class FullNatLint {
           "local-address-unused",
           "virtual_server " + b.label() + " has a local address, and no server with lb_kind FNAT",
           "servers see the clients' own addresses",
-          "lb_kind FNAT, or no local address");
+          "remove local_address or laddr_group_name, which apply only to full NAT");
     }
   }
 
@@ -194,9 +193,9 @@ final class FullNatLint {
             diagnostics.info(
                 b.at,
                 "local-address-stays",
-                "servers of virtual_server %s see %s, which only this director has"
+                "virtual_server %s connects to its servers from %s, which does not move to another director"
                     .formatted(b.label(), Addresses.text(local)),
-                "a takeover ends their connections",
+                "a takeover ends the connections of this service",
                 MOVING_ADDRESS));
   }
 
@@ -242,7 +241,7 @@ final class FullNatLint {
             "virtual_server %s has the local address %s, which its servers have on their loopback for direct routing or a tunnel"
                 .formatted(b.label(), Addresses.text(address)),
             "these servers discard the packets of its clients",
-            "another local_address, or none");
+            "choose another local_address, or remove the line");
         return true;
       }
     }
@@ -260,7 +259,7 @@ final class FullNatLint {
           "the servers of virtual_server %s have the VIP on their loopback for another service, so full NAT sends from the director's own address"
               .formatted(b.label()),
           "a takeover ends the connections of this service",
-          "add a free address of the servers' network to the vrrp_instance: virtual_ipaddress_excluded { ADDRESS dev DEVICE }");
+          MOVING_ADDRESS);
     }
     return noneUsable;
   }
@@ -275,8 +274,10 @@ final class FullNatLint {
       diagnostics.lint(
           b.at,
           "local-address-stays",
-          "servers of virtual_server " + b.label() + " see an address that only this director has",
-          "a takeover ends their connections",
+          "virtual_server "
+              + b.label()
+              + " connects to its servers from an address that does not move to another director",
+          "a takeover ends the connections of this service",
           MOVING_ADDRESS);
     }
     return none;
@@ -287,8 +288,13 @@ final class FullNatLint {
     diagnostics.lint(
         b.at,
         "local-address-absent",
-        "no device here has " + text + ", a local address of virtual_server " + b.label(),
+        "no interface of this machine has "
+            + text
+            + ", a local address of virtual_server "
+            + b.label(),
         "servers' answers get lost, unless a router sends them to this machine",
-        "static_ipaddress { " + text + " dev DEVICE }, or a virtual_ipaddress");
+        "add static_ipaddress { "
+            + text
+            + " dev DEVICE }, or add the address to a virtual_ipaddress block");
   }
 }

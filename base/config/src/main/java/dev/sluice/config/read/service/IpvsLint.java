@@ -27,12 +27,12 @@ import org.jspecify.annotations.Nullable;
  * docs/concepts/ipvs.md#what-ipvs-cannot-do.
  */
 public final class IpvsLint {
-  private static final String OR_XDP = "; or 'lvs_plane xdp'";
+  private static final String OR_XDP = "; or switch to the eBPF data plane with 'lvs_plane xdp'";
 
   private static final String NO_REDISPATCH =
-      "no connection moves and no server is paused: clients fail until a regular check notices";
+      "clients of a failed server are not sent to another server, and fail until a regular check notices";
 
-  private static final String LOG_BY_FIREWALL = "a 'log' rule in the firewall's input chain";
+  private static final String LOG_BY_FIREWALL = "add a 'log' rule in the firewall's input chain";
 
   private final Diagnostics found = new Diagnostics();
 
@@ -74,7 +74,11 @@ public final class IpvsLint {
     if (instance != null) {
       ignored(
           b.at,
-          "virtual_server " + b.label() + " is on an address of " + instance + ", with no_accept",
+          "virtual_server "
+              + b.label()
+              + " uses an address of vrrp_instance "
+              + instance
+              + ", which has no_accept",
           LoadResult.DROPPED_BEFORE_IPVS,
           "remove no_accept" + OR_XDP);
     }
@@ -82,7 +86,7 @@ public final class IpvsLint {
 
   private void unserved(VirtualServerBuilder b, VirtualServer server) {
     if (server.scheduling().scheduler().equals("maglev")) {
-      unserved(b, "lb_algo maglev", "'lb_algo mh' with 'mh-fallback' on all directors");
+      unserved(b, "lb_algo maglev", "use 'lb_algo mh' with 'mh-fallback' on all directors");
     }
     VirtualServer.SorryServer sorry = server.pool().sorryServer();
     if ((sorry != null && sorry.forwarding().method() == ForwardingMethod.FULLNAT)
@@ -91,20 +95,21 @@ public final class IpvsLint {
       unserved(
           b,
           "lb_kind FNAT",
-          "'lb_kind NAT', with 'conntrack 1' in lvs_settings and a rule that masquerades");
+          "use 'lb_kind NAT', with 'conntrack 1' in lvs_settings and a masquerading rule in the firewall");
     }
     if (!server.limits().allow().isEmpty() || !server.limits().deny().isEmpty()) {
-      unserved(b, "allow or deny", "rules in the firewall's input chain instead, which IPVS obeys");
+      unserved(
+          b, "allow or deny", "use rules in the firewall's input chain instead, which IPVS obeys");
     }
   }
 
   /** What a single Service asks for is known only later, and the plane then names it. */
   private void cluster(TextSpan at, Kubernetes cluster) {
     if (cluster.method() != Kubernetes.Method.DIRECT) {
-      unserved(at, "kubernetes has method " + cluster.method().word(), "'method direct'");
+      unserved(at, "kubernetes has method " + cluster.method().word(), "use 'method direct'");
     }
     if (cluster.scheduler().equals("maglev")) {
-      unserved(at, "kubernetes has lb_algo maglev", "'lb_algo mh' on all directors");
+      unserved(at, "kubernetes has lb_algo maglev", "use 'lb_algo mh' on all directors");
     }
     if (cluster.connectionLog() != null) {
       ignored(
@@ -134,19 +139,28 @@ public final class IpvsLint {
     ConnectionLimits limits = server.limits();
     if (limits.lostServer() != ConnectionLimits.LostServer.STANDARD
         && limits.lostServer() != ConnectionLimits.LostServer.GRACEFUL) {
-      ignored(b, "lost_server", "expire_nodest_conn in lvs_settings, for all services");
+      ignored(
+          b,
+          "lost_server",
+          "set expire_nodest_conn in lvs_settings, which applies to all services");
     }
     if (limits.tcpSeconds() + limits.tcpFinSeconds() + limits.udpSeconds() > 0) {
-      ignored(b, "timeouts of its own", "the same lines in lvs_settings, for all services");
+      ignored(
+          b,
+          "its own connection timeouts",
+          "move the timeouts to lvs_settings, where they apply to all services");
     }
     if (limits.newConnections() > 0) {
-      ignored(b, "max_new_connections", "a 'limit rate' in the firewall's input chain");
+      ignored(b, "max_new_connections", "add a 'limit rate' rule to the firewall's input chain");
     }
     if (limits.newConnectionsPerClient() > 0) {
-      ignored(b, "max_new_connections_per_client", "a meter in the firewall's input chain");
+      ignored(
+          b,
+          "max_new_connections_per_client",
+          "add an nftables meter to the firewall's input chain");
     }
     if (limits.synProxy().wanted()) {
-      ignored(b, "syn_proxy", "SYN cookies on the servers");
+      ignored(b, "syn_proxy", "turn on SYN cookies on the servers");
     }
     if (limits.redispatch() && PoolPolicyKeywords.isRedispatchWritten(b)) {
       ignored(
@@ -155,21 +169,21 @@ public final class IpvsLint {
               + b.label()
               + " has redispatch, which the kernel's IPVS does not support",
           NO_REDISPATCH,
-          "'redispatch off' and a short delay_loop" + OR_XDP);
+          "write 'redispatch off' and a short delay_loop" + OR_XDP);
     }
     if (limits.connectionLog() != null) {
       ignored(b, "connection_log", LOG_BY_FIREWALL);
     }
     PoolPolicy policy = server.pool().policy();
     if (policy != null && policy.passive() > 0) {
-      ignored(b, "passive_check", "a check in each real_server");
+      ignored(b, "passive_check", "add a health check to each real_server");
     }
     if (b.has(MATCH)) {
       ignored(
           b.at,
           "virtual_server " + b.label() + " has match, which the kernel's IPVS does not support",
           LoadResult.UNMARKED_FOR_IPVS,
-          "a rule of nftables or iptables that sets the mark" + OR_XDP);
+          "add an nftables or iptables rule that sets the mark" + OR_XDP);
     }
   }
 
@@ -201,7 +215,7 @@ public final class IpvsLint {
                 b.at,
                 "the kernel's IPVS does not support redispatch, which is the default in a cluster",
                 NO_REDISPATCH,
-                "'redispatch off' in each virtual_server" + OR_XDP));
+                "write 'redispatch off' in each virtual_server" + OR_XDP));
   }
 
   private void settings(ConfigurationBuilder config, Configuration built) {
@@ -217,7 +231,7 @@ public final class IpvsLint {
           name.at(),
           "'" + name.text() + "' has a value that is not passed to the kernel's IPVS",
           "it is ignored",
-          "net.ipv4.vs." + name.text() + " in /etc/sysctl.d");
+          "set net.ipv4.vs." + name.text() + " in /etc/sysctl.d");
     }
     if (config.connectionSync != null
         && !(config.cluster != null && built.hasSyncDaemon())
@@ -228,7 +242,7 @@ public final class IpvsLint {
           "the kernel's IPVS cannot share its connections by connection_sync",
           (config.cluster == null ? "the block is ignored" : "a failover resets connections")
               + ", and 'sluice switchover' needs --force",
-          "lvs_sync_daemon in global_defs, on all directors" + OR_XDP);
+          "add lvs_sync_daemon to global_defs on all directors" + OR_XDP);
     }
   }
 

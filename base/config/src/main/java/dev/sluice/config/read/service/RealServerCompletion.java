@@ -7,6 +7,7 @@ import static dev.sluice.config.read.service.ServiceKeywords.PROTOCOL;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.RealServer;
@@ -131,7 +132,7 @@ final class RealServerCompletion {
               + Addresses.text(r.address)
               + " has a different address family from its service",
           "it is left out",
-          "only lb_kind FNAT and TUN can mix IPv4 and IPv6");
+          "only lb_kind FNAT and TUN can mix IPv4 and IPv6 (" + FullNat.CAVEAT + ")");
       return null;
     }
     LinkLocalLint.lint(diagnostics, r.at, "real_server", r.address);

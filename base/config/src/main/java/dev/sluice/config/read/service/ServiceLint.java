@@ -63,6 +63,7 @@ public final class ServiceLint {
     config.virtualServers.forEach(this::services);
     forwardingMethods();
     loops();
+    SharedAddressLint.run(config.virtualServers, diagnostics);
     NameLint.run(config.virtualServers, diagnostics);
   }
 
@@ -104,10 +105,13 @@ public final class ServiceLint {
       diagnostics.info(
           b.at,
           "silent-death",
-          "the check of virtual_server " + b.label() + " takes silence for health",
+          "the check of virtual_server " + b.label() + " passes when the server does not reply",
           "a server keeps its share if it hangs, if a firewall drops its ICMP errors, or if it"
               + " loses power behind a router",
-          checkOfUdp(server) + " in every real_server");
+          "add " + checkOfUdp(server) + " in every real_server");
+    }
+    if (server != null) {
+      AgentLint.check(b, server, diagnostics);
     }
     if (server != null && configuration.connectionSync() != null && losesIdleSessions(server)) {
       diagnostics.info(
@@ -119,7 +123,7 @@ public final class ServiceLint {
           "connection sync skips a UDP flow until it has lasted half a second, and "
               + server.scheduling().scheduler()
               + " may then choose another server",
-          "lb_algo maglev, which chooses the same server on every director");
+          "use 'lb_algo maglev', which chooses the same server on every director");
     }
   }
 
@@ -138,14 +142,14 @@ public final class ServiceLint {
   private static String missingCheck(VirtualServerBuilder b, @Nullable VirtualServer server) {
     if (server != null && server.port() != 0) {
       if (server.protocol() == Protocol.UDP) {
-        return checkOfUdp(server) + " in every real_server";
+        return "add " + checkOfUdp(server) + " in every real_server";
       }
       if (server.protocol() == Protocol.TCP
           && b.head instanceof VirtualServerBuilder.Head.Address) {
         return "add 'auto_check' to the virtual_server";
       }
     }
-    return "TCP_CHECK { half_open } in every real_server";
+    return "add TCP_CHECK { half_open } in every real_server";
   }
 
   /** A file that keepalived could run gets no remark on its plain UDP_CHECK. */
@@ -199,8 +203,8 @@ public final class ServiceLint {
           b.at,
           "all-weights-zero",
           "every real server of virtual_server " + b.label() + " has weight 0",
-          "nobody gets a connection",
-          "weight 1");
+          "the service accepts no new connections",
+          "give at least one real_server a weight of 1 or more");
     }
     if (drained && any) {
       refusals(b);
@@ -212,7 +216,7 @@ public final class ServiceLint {
           "answers of virtual_server " + b.label() + " come from the servers' own addresses",
           "ops does not track connections, so replies are not translated and clients"
               + " discard them",
-          "lb_kind DR, or no ops");
+          "use 'lb_kind DR', or remove 'ops'");
     }
     if (!checked) {
       redispatchWithoutCheck(b);
@@ -232,7 +236,7 @@ public final class ServiceLint {
           b.at(REDISPATCH),
           "redispatch",
           "redispatch needs a health check with DR, tunnels or persistence",
-          "no server is paused, so no connection moves",
+          "without a check, sluice cannot confirm that a server has failed, so it does not send the clients to another server",
           "add 'auto_check', or a check in each real_server");
     }
   }
@@ -249,7 +253,7 @@ public final class ServiceLint {
           "hash-refuses",
           "a real server of virtual_server " + b.label() + " has weight 0",
           "clients that " + scheduler + " hashes to it are refused",
-          scheduler + "-fallback");
+          "add '" + scheduler + "-fallback' to the virtual_server");
     }
   }
 
@@ -277,9 +281,9 @@ public final class ServiceLint {
             "web-by-udp",
             "virtual_server "
                 + server.key()
-                + " is for UDP, and its servers speak HTTP on that port",
-            "HTTP comes by TCP, and such clients are refused",
-            "protocol TCP");
+                + " uses UDP, but its servers are checked by HTTP on the same port",
+            "HTTP clients use TCP, so they are refused",
+            "write 'protocol TCP'");
       }
       for (RealServer real : server.realServers()) {
         if (real.port() == server.port() && real.address().equals(server.address())) {
@@ -291,7 +295,7 @@ public final class ServiceLint {
               "real-is-service",
               "virtual_server " + server.key() + " names itself as real_server",
               "packets would loop",
-              "name the machines behind it");
+              "write the servers' own addresses in the real_server lines");
         }
       }
     }

@@ -28,9 +28,9 @@ public final class SiteLint {
       diagnostics.lint(
           config.siteAt,
           "site-backup",
-          "site " + site.name() + " is a backup, and no address is announced",
-          "backup has no effect",
-          "an announce block; with DNS, the name server has the order of sites");
+          "site " + site.name() + " has 'backup', but the file has no announce block",
+          "'backup' has no effect",
+          "add an announce block; if DNS chooses the site, remove 'backup' and set the order of the sites in the name server");
     }
     for (Net network : site.tiers().networks()) {
       byte[] address = network.address().getAddress();
@@ -69,8 +69,8 @@ public final class SiteLint {
               + own(site, small.getFirst())
               + ", in virtual_server "
               + first(small),
-          "the site has its quorum there while all of its own servers are alive",
-          "a lower quorum, or a percentage");
+          "the site has its quorum for that service only while all of its own servers are up",
+          "use a lower quorum, or a percentage");
     }
     List<VirtualServer> foreign = written.stream().filter(s -> own(site, s) == 0).toList();
     if (!foreign.isEmpty()) {
@@ -81,8 +81,8 @@ public final class SiteLint {
               + first(foreign)
               + " is in a network of site "
               + site.name(),
-          "the site never has its quorum there",
-          "network NET for each network of the site's own servers");
+          "the site never has its quorum for that service",
+          "add a network line to the site block for each network of the site's own servers");
     }
   }
 
@@ -99,7 +99,7 @@ public final class SiteLint {
             diagnostics.lint(
                 at,
                 "server-without-site",
-                "%sthe directors' addresses do not tell whether real_server %s is in site %s"
+                "%ssluice cannot derive from the directors' addresses whether real_server %s is in site %s"
                     .formatted(
                         overlap == null ? "" : overlap + ": ",
                         Addresses.text(real.address()),

@@ -2,6 +2,7 @@ package dev.sluice.config.read.service;
 
 import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.Forwarding;
+import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer.SorryServer;
 import dev.sluice.config.table.Args;
@@ -121,7 +122,7 @@ final class SynProxies {
         "it stays off: servers receive every SYN",
         answers
             ? "an address of the same version, or remove the line"
-            : "lb_kind NAT or FNAT, or remove the line");
+            : "remove the line, or use lb_kind NAT or FNAT (" + FullNat.CAVEAT + ")");
     return false;
   }
 }

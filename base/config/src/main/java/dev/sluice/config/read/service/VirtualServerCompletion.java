@@ -21,6 +21,7 @@ import static dev.sluice.config.read.service.ServiceKeywords.SERVICE_SNMP_NAME;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.forwarding.ConnectionLimits;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.PoolPolicy;
 import dev.sluice.config.model.service.RealServer;
@@ -342,7 +343,7 @@ public final class VirtualServerCompletion {
               + Addresses.text(sorry.address())
               + " has a different address family from its service",
           "it is left out",
-          "only lb_kind FNAT and TUN can mix IPv4 and IPv6");
+          "only lb_kind FNAT and TUN can mix IPv4 and IPv6 (" + FullNat.CAVEAT + ")");
       return null;
     }
     LinkLocalLint.lint(diagnostics, sorry.at(), "sorry_server", sorry.address());

@@ -83,10 +83,13 @@ final class DirectorNetworkLint {
             .lint(
                 builder.at,
                 "vip-of-other-site",
-                "%s is in the network of site %s, but site %s elects a master for it"
+                "%s is in the network of site %s, but the directors of site %s also use it as a VIP"
                     .formatted(subnet, site, self.site()),
-                "clients do not reach it in site " + self.site(),
-                "give each site its own VIP, with a prefix: @" + site + " " + subnet);
+                "clients cannot reach this VIP in site " + self.site(),
+                "give each site its own VIP, and begin the line with the site's name: @"
+                    + site
+                    + " "
+                    + subnet);
       }
     }
   }

@@ -211,17 +211,19 @@ final class ElectionLint {
       diagnostics.lint(
           term.at(),
           "weight-with-nopreempt",
-          "with nopreempt, a lower priority alone never hands over: "
+          "with nopreempt, a lower priority alone causes no failover: "
               + first.name()
-              + " stays MASTER at "
-              + after
-              + " as at "
-              + before,
-          "the failure of " + name + " moves nothing as long as the others have nopreempt, too",
+              + " stays MASTER when its priority falls from "
+              + before
+              + " to "
+              + after,
+          "the failure of "
+              + name
+              + " does not move the VIP as long as the other routers also have nopreempt",
           (config.trackers.programs.containsKey(name)
                   ? "remove nopreempt, or write weight 0"
                   : "leave the weight out")
-              + ": then the failure is a FAULT, which hands over at once");
+              + ": then the failure is a FAULT, which causes a failover at once");
     } else if (after < before) {
       tooSmall(term, elected);
     }
@@ -239,9 +241,9 @@ final class ElectionLint {
             + term.name()
             + " never changes the priority of "
             + instance.name()
-            + ": it is "
+            + ": the priority is "
             + before
-            + " with it up and down alike (kept within 1..254)",
+            + " whether the tracker is up or down, because priorities are limited to 1..254",
         "a failure changes nothing",
         "choose a priority that leaves room for the weights");
   }
@@ -269,7 +271,7 @@ final class ElectionLint {
         "weight-too-small",
         "a failure of "
             + term.name()
-            + " lowers "
+            + " lowers the priority of "
             + m.name()
             + " from "
             + before
@@ -280,8 +282,8 @@ final class ElectionLint {
             + " and the same trackers has at most "
             + clamp(m.election().priority() - 1 + sum)
             + "",
-        "it does not take over, or only by the higher address",
-        "choose a weight larger than the distance between the priorities of the routers");
+        "that router does not take over, unless the priorities are equal and it has the higher address",
+        "choose a weight larger than the difference between the priorities of the routers");
   }
 
   /** Equal priorities are decided by address; said once, for who leaves the priority out. */
@@ -309,12 +311,15 @@ final class ElectionLint {
         at,
         "no-priority",
         (names.size() == 1
-                ? "instance " + names.getFirst() + " has no priority, so it has 100"
-                : names.size() + " instances, " + first.name() + " the first, have no priority, so")
-            + (names.size() == 1 ? "" : " they have 100"),
+                ? "instance " + names.getFirst() + " has no priority, so it uses the default of 100"
+                : names.size()
+                    + " instances (the first is "
+                    + first.name()
+                    + ") have no priority, so")
+            + (names.size() == 1 ? "" : " they use the default of 100"),
         "if another router of the group leaves it out, too, the higher address wins"
             + (names.size() == 1 ? winner(first) : ""),
-        "priority 1..254, different on every router");
+        "set a priority from 1 to 254 that is different on every router");
   }
 
   /** With unicast the addresses are known, and who wins. */
@@ -376,7 +381,7 @@ final class ElectionLint {
             + b.name()
             + " are each other's peers with the same virtual_router_id and the same priority, "
             + a.election().priority(),
-        "the address decides" + winner(a).replace("this router, ", ""),
+        "the router with the higher address wins" + winner(a).replace("this router, ", ""),
         "give each a priority of its own");
   }
 }

@@ -69,7 +69,7 @@ final class InstanceLint {
           builder.at,
           "track-quorum",
           "track_quorum of " + instance.name() + " has no effect",
-          "it follows the services of the instance's addresses, and there are none",
+          "track_quorum follows the services on the instance's virtual addresses, but the instance has no virtual address",
           "remove the line, or add the services' addresses to the instance");
     }
   }
@@ -83,7 +83,7 @@ final class InstanceLint {
           "unknown-instance",
           "lvs_sync_daemon follows vrrp_instance " + instance.text() + ", which does not exist",
           "connections are not synchronised",
-          "name one of this file");
+          "name a vrrp_instance that this file defines");
     }
     GlobalDefs.SyncDaemon daemon = configuration.global().lvs().syncDaemon();
     if (daemon != null) {
@@ -110,10 +110,10 @@ final class InstanceLint {
       diagnostics.lint(
           at,
           "unauthenticated",
-          "connections are accepted from any machine on " + device,
-          "no vrrp_instance speaks "
+          "lvs_sync_daemon accepts sync datagrams from any machine on " + device,
+          "no vrrp_instance uses "
               + (ipv6 ? "IPv6" : "IPv4")
-              + " there to identify the other director, so anybody can fill the table",
+              + " on that interface, so the other director cannot be identified, and anybody can fill the connection table",
           "use the interface of a vrrp_instance, or let a firewall pass lvs_sync_daemon's UDP port"
               + " only from the other director");
     }
@@ -126,7 +126,9 @@ final class InstanceLint {
       diagnostics.lint(
           builder.at,
           "strict-drops",
-          "in strict mode the addresses of " + instance.name() + " answer nothing, not even ping",
+          "in strict mode, all packets to the addresses of "
+              + instance.name()
+              + " are dropped, even ping",
           "services on these addresses cannot be reached",
           instance.adverts().version() == 3
               ? "add accept to the instance, or remove vrrp_strict"
@@ -175,7 +177,7 @@ final class InstanceLint {
                 + " sends from "
                 + Addresses.text(source)
                 + ", an address it holds only as MASTER",
-            "a BACKUP cannot send, and a lost MASTER cannot say so",
+            "the instance cannot send adverts without that address, not even to announce that it stops being MASTER",
             "send from an address that always stays on this machine");
       }
     }

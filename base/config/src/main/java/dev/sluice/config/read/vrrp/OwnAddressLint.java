@@ -46,9 +46,14 @@ final class OwnAddressLint {
             .lint(
                 builder.at,
                 "own-address",
-                "the virtual address " + address + " is the machine's own on " + device,
-                "it stays here in every state, so two routers may answer for it",
-                "give " + device + " another source address, and leave this one to VRRP");
+                "the virtual address "
+                    + address
+                    + " is also this machine's permanent address on "
+                    + device,
+                "the address stays on this machine in every VRRP state, so two routers may answer for it",
+                "give "
+                    + device
+                    + " a permanent address that is not a virtual address, and let only VRRP add the virtual address");
       }
     }
   }

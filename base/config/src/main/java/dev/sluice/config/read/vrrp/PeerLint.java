@@ -57,7 +57,7 @@ final class PeerLint {
             "own-peer",
             "unicast_peer " + Addresses.text(peer.address()) + " is this machine's own address",
             "a router that is not listed receives no adverts, and also becomes MASTER",
-            "list the other machines, on each of them");
+            "on each machine, list only the other machines' addresses");
       }
     }
   }
@@ -78,8 +78,8 @@ final class PeerLint {
               + Addresses.text(source)
               + " is on lo, and with 'interface "
               + device
-              + "' only adverts that arrive there are received",
-          "where they come by another interface, both routers are MASTER",
+              + "' only adverts that arrive on that interface are received",
+          "if the adverts arrive on another interface, both routers become MASTER",
           "leave 'interface' out, and write 'dev' after the virtual addresses");
     }
   }
@@ -98,8 +98,10 @@ final class PeerLint {
             diagnostics.lint(
                 builder.at,
                 "peer-is-fault",
-                "bfd_instance " + session.name() + " is with the other router of this instance",
-                "when that one dies, this one is in FAULT, and nobody has the addresses",
-                "'@sluice " + session.name() + " fused' in track_bfd; with keepalived a weight"));
+                "bfd_instance " + session.name() + " monitors the other router of this instance",
+                "when the other router fails, this router goes into FAULT, so no router holds the VIPs",
+                "write '@sluice "
+                    + session.name()
+                    + " fused' in track_bfd; for keepalived, give the entry a weight instead"));
   }
 }
