@@ -138,8 +138,7 @@ class DevicesTest {
     Await.until(
         "the warning",
         Lab.PATIENCE,
-        () ->
-            director.verb("status").out().contains("firewall: " + VIP + " is named by table inet"),
+        () -> director.verb("status").out().contains("firewall: " + VIP + " appears in table inet"),
         () -> director.verb("status").out() + lab.logs(20));
   }
 

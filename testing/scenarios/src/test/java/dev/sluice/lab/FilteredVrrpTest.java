@@ -51,6 +51,8 @@ class FilteredVrrpTest {
     Problem notice = problems.awaitRaised(ProblemCode.ADVERTS_FILTERED, "IP protocol 112");
     assertThat(lb2.verb("why", "instance", "web").out()).contains("only the copies arrive");
     assertThat(lb2.verb("doctor").out()).contains("depends on their copies");
+    lab.await(
+        "the notice in the log", () -> lab.logs(60).contains("problem adverts_filtered began"));
     lb2.configure(file + "connection_sync {\n  key " + key + "\n  port 8850\n}\n");
     Command.Result refused = lb2.verb("reload");
     assertThat(refused.status()).isNotZero();
@@ -108,6 +110,7 @@ class FilteredVrrpTest {
     drop(lb2, "input", "udp dport 8849");
     startPairAndClients();
     assertThat(lb2.verb("why", "instance", "web").out()).contains("no answer from 192.0.2.11");
+    assertThat(lb2.verb("doctor").out()).contains("no copies of adverts arrive from 192.0.2.11");
     assertThat(counter(lb2, "became_master")).isZero();
     assertThat(counter(lb2, "copy_used")).isZero();
     // Without records, the backup does not know the connections of the last scan interval.

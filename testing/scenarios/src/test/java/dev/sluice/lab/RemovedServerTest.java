@@ -72,7 +72,7 @@ class RemovedServerTest {
   private static List<String> differences(Director director) {
     return director.ask("status").get("warnings").items().stream()
         .map(Json::text)
-        .filter(warning -> warning.contains("compare the configurations"))
+        .filter(warning -> warning.contains("they cannot continue here"))
         .toList();
   }
 

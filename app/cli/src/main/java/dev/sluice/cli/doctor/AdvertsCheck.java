@@ -2,6 +2,7 @@ package dev.sluice.cli.doctor;
 
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.SymptomKind;
+import dev.sluice.api.status.SyncState;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -85,7 +87,36 @@ public final class AdvertsCheck {
     if (passes) {
       found.add(Finding.ok(SUBJECT, "this machine's firewall lets them pass"));
     }
+    if (report != null) {
+      found.addAll(missingCopies(report));
+    }
     return new ArrayList<>(found);
+  }
+
+  /** Peers that are in sync over TCP but exchange no copies. Other peers have their own problem. */
+  private static List<Finding> missingCopies(StatusReport report) {
+    Set<String> inSync =
+        report.peers().stream()
+            .filter(peer -> peer.state() != null && peer.state().sync() == SyncState.IN_SYNC)
+            .map(StatusReport.Peer::address)
+            .collect(Collectors.toSet());
+    return report.vrrp().stream()
+        .flatMap(instance -> Stream.ofNullable(instance.copies()))
+        .filter(copies -> copies.unavailable() == null)
+        .flatMap(copies ->
+            copies.silent().stream()
+                .filter(inSync::contains)
+                .map(peer -> missingCopies(peer, copies.port())))
+        .toList();
+  }
+
+  private static Finding missingCopies(String peer, int port) {
+    return Finding.warn(
+        SUBJECT,
+        "no copies of adverts arrive from %s on UDP port %d, so a filter for IP protocol 112 would cause a second master"
+            .formatted(peer, port),
+        "allow UDP port %d in the saved firewall rules of both directors; if %s runs an older version, upgrade it"
+            .formatted(port, peer));
   }
 
   private static boolean hasWorkingCopies(StatusReport report, VrrpInstance instance) {

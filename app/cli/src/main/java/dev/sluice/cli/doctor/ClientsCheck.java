@@ -160,8 +160,8 @@ public final class ClientsCheck {
         SymptomKind.ADDRESS_TAKEN,
         vip,
         who + " has the address, too",
-        "it is MASTER as well",
+        "it is MASTER as well, or its daemon has just died and the address has not expired yet",
         "sluice why vip " + vip,
-        "run 'sluice status' in half a minute to see the cause");
+        "run 'sluice status' in half a minute: it names the cause if the conflict lasts");
   }
 }

@@ -13,6 +13,7 @@ import dev.sluice.cli.command.RunSettings;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.doctor.Finding.Level;
 import dev.sluice.cli.doctor.ServiceCheck.Daemon;
+import dev.sluice.cli.text.ShownRemedies;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.diagnose.firewall.DroppingChain;
@@ -150,12 +151,13 @@ public final class DoctorVerb implements Verb {
   /** A line each, what fails first; below what needs mending, the command. */
   static String text(List<Finding> findings) {
     var table = new TextTable("");
+    var remedies = new ShownRemedies();
     List<Finding> worstFirst = new ArrayList<>(findings);
     worstFirst.sort(Comparator.comparing(Finding::level).reversed());
     for (Finding f : worstFirst) {
       table.row(word(f.level()), f.subject(), f.fact());
       if (!f.remedy().isEmpty()) {
-        table.row("      -> " + f.remedy());
+        table.row("      -> " + remedies.once(f.remedy(), "'" + f.subject() + "'"));
       }
     }
     return table.text();

@@ -5,6 +5,7 @@ import dev.sluice.api.status.RouteState;
 import dev.sluice.api.why.Why;
 import dev.sluice.api.why.WhyAnnounced;
 import dev.sluice.cli.text.HumanUnits;
+import dev.sluice.cli.text.ShownRemedies;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.cli.text.TroubleText;
 import java.time.Instant;
@@ -59,7 +60,7 @@ public final class AnnounceText {
             .append(a.reason())
             .append(withdrawn || !a.exportedTo().isEmpty() ? "" : "; but it is not exported")
             .append('\n')
-            .append(TroubleText.paragraphs(why.signs(), "  ! "))
+            .append(TroubleText.paragraphs(why.signs(), "  ! ", new ShownRemedies()))
             .append('\n');
     var terms = new TextTable("");
     for (Why.Term term : why.chain()) {

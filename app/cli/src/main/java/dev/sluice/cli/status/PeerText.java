@@ -5,6 +5,7 @@ import dev.sluice.api.status.PeerState;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.SyncState;
 import dev.sluice.cli.text.ProblemEntry;
+import dev.sluice.cli.text.ShownRemedies;
 import dev.sluice.cli.text.TextTable;
 import java.time.Instant;
 import java.util.List;
@@ -16,7 +17,7 @@ public final class PeerText {
   private PeerText() {}
 
   /** The lines; {@code wide}: with counters. */
-  public static String of(StatusReport report, Instant now, boolean wide) {
+  public static String of(StatusReport report, Instant now, boolean wide, ShownRemedies remedies) {
     var table = new TextTable("  ");
     boolean hasServices = !StatusText.onlyMovesAddresses(report);
     for (StatusReport.Peer peer : report.peers()) {
@@ -31,7 +32,7 @@ public final class PeerText {
           some("", peer.unknown(), " connections of services that this director lacks"),
           some("", peer.homeless(), " connections did not fit into the table"),
           some("", peer.clashed(), " connections lost to port conflicts"));
-      troubleRows(table, state, now);
+      troubleRows(table, state, now, remedies);
       if (state != null && state.sync() == SyncState.DOWN) {
         table.row("    " + peer.taking().reason());
       } else if (state != null && state.sync() == SyncState.SYNCING) {
@@ -43,6 +44,7 @@ public final class PeerText {
 
   /** The table of {@code get peers}, which shows each direction of connection sync. */
   static String table(List<StatusReport.Peer> peers, Instant now, boolean wide) {
+    var remedies = new ShownRemedies();
     var table = new TextTable("  ");
     for (StatusReport.Peer peer : peers) {
       table.row(
@@ -54,7 +56,7 @@ public final class PeerText {
           some("", peer.unknown(), " connections of services that this director lacks"),
           some("", peer.homeless(), " connections did not fit into the table"),
           some("", peer.clashed(), " connections lost to port conflicts"));
-      troubleRows(table, peer.state(), now);
+      troubleRows(table, peer.state(), now, remedies);
     }
     return table.text();
   }
@@ -75,7 +77,8 @@ public final class PeerText {
     };
   }
 
-  private static void troubleRows(TextTable table, @Nullable PeerState state, Instant now) {
+  private static void troubleRows(
+      TextTable table, @Nullable PeerState state, Instant now, ShownRemedies remedies) {
     if (state == null) {
       return;
     }
@@ -86,7 +89,7 @@ public final class PeerText {
           "        "
               + new ProblemEntry(group, null).heading(now)
               + "; remedy there: "
-              + group.problem().remedy());
+              + remedies.once(group.problem().remedy(), group.problem().code()));
       more -= group.count();
     }
     if (more > 0) {

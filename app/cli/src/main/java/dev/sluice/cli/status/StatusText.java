@@ -8,6 +8,7 @@ import dev.sluice.api.status.StatusReport.ConnectionTable;
 import dev.sluice.api.status.StatusReport.Interface;
 import dev.sluice.api.status.StatusReport.Plane;
 import dev.sluice.cli.text.HumanUnits;
+import dev.sluice.cli.text.ShownRemedies;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.cli.text.TroubleText;
 import dev.sluice.lvs.Plane.Attachment;
@@ -50,7 +51,8 @@ public final class StatusText {
   public void print(PrintStream to) {
     var out = new StringBuilder();
     out.append(head());
-    String trouble = TroubleText.of(report, now, wide);
+    var remedies = new ShownRemedies();
+    String trouble = TroubleText.of(report, now, wide, remedies);
     if (!trouble.isEmpty()) {
       section(out, "Trouble", trouble);
     }
@@ -77,7 +79,7 @@ public final class StatusText {
       section(out, "BFD", bfd());
     }
     if (!report.peers().isEmpty()) {
-      section(out, "Peers", PeerText.of(report, now, wide));
+      section(out, "Peers", PeerText.of(report, now, wide, remedies));
     }
     boolean forwards = !onlyMovesAddresses(report);
     if (forwards) {

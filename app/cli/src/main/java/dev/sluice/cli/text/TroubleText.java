@@ -37,7 +37,7 @@ public final class TroubleText {
    *
    * @param all neither folded nor cut off
    */
-  public static String of(StatusReport report, Instant now, boolean all) {
+  public static String of(StatusReport report, Instant now, boolean all, ShownRemedies remedies) {
     List<ProblemEntry> entries = ProblemEntry.of(report, all);
     if (entries.isEmpty()) {
       return "";
@@ -47,7 +47,9 @@ public final class TroubleText {
     for (ProblemEntry entry : shown) {
       out.append("  ").append(entry.heading(now)).append('\n');
       out.append("      ").append(entry.group().line()).append('\n');
-      out.append(remedyLine(entry.problem().remedy()));
+      out.append(
+          remedyLine(
+              remedies.once(entry.problem().remedy(), entry.problem().code() + entry.where())));
     }
     long hidden = report.problems().size() - shown.stream().filter(e -> e.peer() == null).count();
     if (hidden > 0) {
@@ -82,20 +84,20 @@ public final class TroubleText {
   }
 
   /** A paragraph for each, with all that is known. */
-  public static String paragraphs(List<Symptom> signs, String indent) {
+  public static String paragraphs(List<Symptom> signs, String indent, ShownRemedies remedies) {
     var text = new StringBuilder();
-    signs.forEach(sign -> text.append(paragraph(sign, indent)));
+    signs.forEach(sign -> text.append(paragraph(sign, indent, remedies)));
     return text.toString();
   }
 
-  private static String paragraph(Symptom sign, String indent) {
+  private static String paragraph(Symptom sign, String indent, ShownRemedies remedies) {
 
     var table = new TextTable(" ".repeat(indent.length() + 4));
     table.row("probably", sign.likely());
     table.row("proof", sign.proof());
-    table.row("remedy", sign.remedy());
+    table.row("remedy", remedies.once(sign.remedy(), sign.subject()));
     if (!sign.otherwise().isEmpty()) {
-      table.row("or", sign.otherwise());
+      table.row("or", remedies.once(sign.otherwise(), sign.subject()));
     }
     return indent + sign.subject() + ": " + sign.fact() + "\n" + table.text();
   }

@@ -4,6 +4,7 @@ import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.status.PeerText;
+import dev.sluice.cli.text.ShownRemedies;
 import dev.sluice.cli.text.TroubleText;
 import dev.sluice.cli.top.Listing.Row;
 import java.time.Duration;
@@ -238,8 +239,10 @@ final class Top {
   }
 
   private static String problems(StatusReport head, Instant now) {
-    String trouble = TroubleText.of(head, now, true);
-    String peers = head.peers().isEmpty() ? "" : "\nPeers\n" + PeerText.of(head, now, false);
+    var remedies = new ShownRemedies();
+    String trouble = TroubleText.of(head, now, true, remedies);
+    String peers =
+        head.peers().isEmpty() ? "" : "\nPeers\n" + PeerText.of(head, now, false, remedies);
     return ((trouble.isEmpty() ? "  none\n" : trouble) + peers).stripTrailing();
   }
 

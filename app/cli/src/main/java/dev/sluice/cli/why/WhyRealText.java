@@ -9,6 +9,7 @@ import dev.sluice.api.why.WhyReal;
 import dev.sluice.api.why.WhyReal.Place;
 import dev.sluice.check.CheckOutcome;
 import dev.sluice.cli.text.HumanUnits;
+import dev.sluice.cli.text.ShownRemedies;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.cli.text.TroubleText;
 import dev.sluice.diagnose.symptom.ServerRemedy;
@@ -39,14 +40,15 @@ final class WhyRealText {
    */
   String text() {
     var text = new StringBuilder();
+    var remedies = new ShownRemedies();
     for (Place p : why.places()) {
       text.append(text.isEmpty() ? "" : "\n");
-      paragraph(text, p);
+      paragraph(text, p, remedies);
     }
     return text.toString();
   }
 
-  private void paragraph(StringBuilder text, Place p) {
+  private void paragraph(StringBuilder text, Place p, ShownRemedies remedies) {
     Real r = p.real();
     text.append(r.label())
         .append(" of ")
@@ -61,7 +63,7 @@ final class WhyRealText {
         .append(r.configuredWeight())
         .append(p.signs().isEmpty() ? "" : ", but clients are affected")
         .append('\n')
-        .append(TroubleText.paragraphs(p.signs(), "  ! "));
+        .append(TroubleText.paragraphs(p.signs(), "  ! ", remedies));
     boolean asksAgent = r.checks().stream().anyMatch(CheckDetail::ofAgent);
     if (r.weightSource() != null || (asksAgent && r.drain() == null && !r.state().isTakenOut())) {
       text.append("    source of the weight: ")

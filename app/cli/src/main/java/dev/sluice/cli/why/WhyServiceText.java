@@ -11,6 +11,7 @@ import dev.sluice.api.status.StatusReport.Service;
 import dev.sluice.api.why.WhyService;
 import dev.sluice.cli.status.ServiceText;
 import dev.sluice.cli.text.ClientRatesText;
+import dev.sluice.cli.text.ShownRemedies;
 import dev.sluice.cli.text.TroubleText;
 import dev.sluice.diagnose.symptom.DropVerdict;
 import dev.sluice.linux.Addresses;
@@ -29,6 +30,7 @@ final class WhyServiceText {
    */
   static String of(WhyService why, List<Peer> peers) {
     var text = new StringBuilder();
+    var remedies = new ShownRemedies();
     for (WhyService.Place p : why.services()) {
       Service s = p.service();
       String fromPeers = s.isLeftToPeers() ? PeerReportsText.about(s, peers) : "";
@@ -44,7 +46,7 @@ final class WhyServiceText {
                   : p.signs().isEmpty()
                       ? withoutSign(s, why, !fromPeers.isEmpty())
                       : fallback(s) + "\n")
-          .append(TroubleText.paragraphs(p.signs(), "  ! "))
+          .append(TroubleText.paragraphs(p.signs(), "  ! ", remedies))
           .append(clients(s, p.signs().isEmpty()))
           .append(ClientRatesText.lacking(why.ratesLack()))
           .append(whoGoesTogether(s))
@@ -222,9 +224,11 @@ final class WhyServiceText {
               + (s.vip().startsWith("fwmark") ? "its addresses" : s.vip())
               + " is not MASTER here\n";
       case WITHDRAWN ->
-          "  no client comes here: the address is not announced; sluice why vip " + s.vip() + "\n";
+          "  no clients reach this director: the address is not announced; sluice why vip "
+              + s.vip()
+              + "\n";
       case ABSENT, UNROUTED ->
-          "  no client comes here: neither a device nor a VRRP instance has "
+          "  no clients reach this director: neither a device nor a VRRP instance has "
               + s.vip()
               + "; add it to 'virtual_ipaddress' of an instance\n";
       case null, default -> "";

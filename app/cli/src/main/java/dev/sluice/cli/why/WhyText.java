@@ -4,6 +4,7 @@ import dev.sluice.api.status.VrrpReport.Decision;
 import dev.sluice.api.status.VrrpReport.Transition;
 import dev.sluice.api.why.Why;
 import dev.sluice.cli.text.HumanUnits;
+import dev.sluice.cli.text.ShownRemedies;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.cli.text.TroubleText;
 import java.time.Instant;
@@ -41,7 +42,7 @@ final class WhyText {
       text.append("; but ")
           .append(why.signs().getFirst().fact())
           .append('\n')
-          .append(TroubleText.paragraphs(why.signs(), "  ! "));
+          .append(TroubleText.paragraphs(why.signs(), "  ! ", new ShownRemedies()));
     } else {
       text.append('\n');
     }

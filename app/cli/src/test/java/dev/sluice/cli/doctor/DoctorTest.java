@@ -57,10 +57,10 @@ class DoctorTest {
             .toList();
     assertThat(machine.complaints().stream().filter(c -> c.contains("firewall")))
         .containsExactly(
-            "WARN firewall: 192.0.2.10 is named by table inet filter, set blocked:"
+            "WARN firewall: 192.0.2.10 appears in table inet filter, set blocked:"
                 + " 'elements = { 203.0.113.1, 192.0.2.0/28 }'; packets of a virtual server"
                 + " bypass the firewall -> write 'allow NET' or 'deny NET' into its virtual_server",
-            "WARN firewall: 192.0.2.10 is named by table inet filter, chain input: 'ip"
+            "WARN firewall: 192.0.2.10 appears in table inet filter, chain input: 'ip"
                 + " daddr 192.0.2.10 tcp dport 80 ip saddr @blocked drop'; packets of a virtual"
                 + " server bypass the firewall -> write 'allow NET' or 'deny NET' into its"
                 + " virtual_server");
@@ -80,7 +80,7 @@ class DoctorTest {
     assertThat(machine.complaints()).noneMatch(c -> c.contains("firewall"));
     machine.bpf = new Bpf(true, true, true, "/sys/fs/bpf", true, false, true);
     assertThat(machine.complaints())
-        .anyMatch(c -> c.contains("192.0.2.10 becomes the sender") && c.contains("Linux 5.18"));
+        .anyMatch(c -> c.contains("192.0.2.10 is used for source NAT") && c.contains("Linux 5.18"));
   }
 
   /** Errors first, then what is merely odd; the rest is for check. */

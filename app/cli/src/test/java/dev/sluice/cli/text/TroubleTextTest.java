@@ -10,6 +10,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.cli.status.StatusText;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -17,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class TroubleTextTest {
   @Test
   void oneDeadServiceComesBefore200MinorProblems() {
-    assertThat(TroubleText.of(report(outage()), NOW, false))
+    assertThat(TroubleText.of(report(outage()), NOW, false, new ShownRemedies()))
         .isEqualTo(
             """
               CRITICAL service_down for 41s
@@ -35,8 +39,20 @@ class TroubleTextTest {
   }
 
   @Test
+  void theStatusPrintsEachRemedyOnce() {
+    var screen = new ByteArrayOutputStream();
+    new StatusText(report(outage(), peer("in_sync", outage())), NOW, true)
+        .print(new PrintStream(screen, true, StandardCharsets.UTF_8));
+    assertThat(screen.toString(StandardCharsets.UTF_8))
+        .containsOnlyOnce("start its servers")
+        .containsOnlyOnce("start it\n")
+        .contains("remedy    the same as for service_down above")
+        .contains("remedy there: the same as for servers_down above");
+  }
+
+  @Test
   void wideListsEveryProblem() {
-    assertThat(TroubleText.of(report(outage()), NOW, true))
+    assertThat(TroubleText.of(report(outage()), NOW, true, new ShownRemedies()))
         .startsWith("  CRITICAL service_down")
         .contains(outage().stream().map(Problem::summary).toList())
         .doesNotContain("more");
@@ -47,24 +63,32 @@ class TroubleTextTest {
     List<Problem> all = new ArrayList<>();
     minor().forEach(p -> all.add(Problem.ofOlderVersion(p.sentence())));
     all.add(outage().getLast());
-    assertThat(TroubleText.of(report(all), NOW, false))
+    assertThat(TroubleText.of(report(all), NOW, false, new ShownRemedies()))
         .startsWith("  CRITICAL service_down")
         .contains("  191 not shown: ");
   }
 
   @Test
   void aBackupShowsTheOutageOfItsMasterFirst() {
-    assertThat(TroubleText.of(report(minor(), peer("in_sync", outage())), NOW, false))
+    assertThat(
+            TroubleText.of(
+                report(minor(), peer("in_sync", outage())), NOW, false, new ShownRemedies()))
         .startsWith("  CRITICAL service_down on lb2 for 41s\n      shop is down\n")
         .contains("  details on lb2: ");
-    assertThat(TroubleText.of(report(List.of(), peer("in_sync", minor())), NOW, false)).isEmpty();
-    assertThat(TroubleText.of(report(List.of(), peer("down", outage())), NOW, false)).isEmpty();
+    assertThat(
+            TroubleText.of(
+                report(List.of(), peer("in_sync", minor())), NOW, false, new ShownRemedies()))
+        .isEmpty();
+    assertThat(
+            TroubleText.of(
+                report(List.of(), peer("down", outage())), NOW, false, new ShownRemedies()))
+        .isEmpty();
   }
 
   @Test
   void theSuggestedCommandCanBePastedIntoAShell() {
     Problem fault = ProblemCode.INSTANCE_FAULT.of(Subject.of(Subject.Kind.INSTANCE, "<web>"), "");
-    assertThat(TroubleText.of(report(List.of(fault)), NOW, false))
+    assertThat(TroubleText.of(report(List.of(fault)), NOW, false, new ShownRemedies()))
         .endsWith("sluice why instance '<web>'\n");
   }
 }

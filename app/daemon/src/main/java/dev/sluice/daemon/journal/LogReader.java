@@ -1,5 +1,7 @@
 package dev.sluice.daemon.journal;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.report.log.LogText;
 
@@ -21,11 +23,15 @@ public final class LogReader implements Journal.Reader {
   static boolean isRoutine(JournalEvent event) {
     return switch (event) {
       case JournalEvent.PlaneChanged e -> e.added() == 0 && e.removed() == 0;
-      case JournalEvent.ProblemBegan _,
-          JournalEvent.ProblemChanged _,
-          JournalEvent.ProblemEnded _ ->
-          true;
+      case JournalEvent.ProblemBegan e -> hasOwnLine(e.problem());
+      case JournalEvent.ProblemChanged e -> hasOwnLine(e.problem());
+      case JournalEvent.ProblemEnded e -> hasOwnLine(e.problem());
       default -> false;
     };
+  }
+
+  /** VRRP has no event for adverts that arrive only as copies, so the problem itself is logged. */
+  private static boolean hasOwnLine(Problem problem) {
+    return !problem.is(ProblemCode.ADVERTS_FILTERED);
   }
 }

@@ -97,7 +97,7 @@ final class ControlAcceptor implements AutoCloseable {
       Files.getFileAttributeView(path, PosixFileAttributeView.class).setGroup(group);
       return true;
     } catch (IOException e) {
-      LOG.log(System.Logger.Level.DEBUG, "{0} is for its owner only: {1}", path, e);
+      LOG.log(System.Logger.Level.DEBUG, "only the owner of {0} can use it: {1}", path, e);
       return false;
     }
   }
@@ -116,7 +116,7 @@ final class ControlAcceptor implements AutoCloseable {
           logged = true;
           LOG.log(
               System.Logger.Level.WARNING,
-              "no command can talk to the daemon at {0} for now: {1}",
+              "the control socket {0} cannot accept clients at the moment: {1}",
               path,
               e.getMessage());
         }

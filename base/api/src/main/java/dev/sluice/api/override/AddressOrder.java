@@ -15,7 +15,7 @@ import java.util.List;
 public record AddressOrder(String real, String address, String value, List<String> servers) {
   public AddressOrder {
     if (real == null || address == null || value == null || servers == null) {
-      throw new IllegalArgumentException("an order for an address is incomplete");
+      throw new IllegalArgumentException("a stored command for an address is incomplete");
     }
     servers = List.copyOf(servers);
   }

@@ -47,8 +47,8 @@ public enum ProblemCode {
       "start or undrain its servers, or lower the quorum and reload"),
   SPLIT_BRAIN(
       CRITICAL,
-      "Another machine is also master of an address of this director. It ends some seconds after the last sign of that.",
-      "let VRRP adverts pass in both directions, and give both directors the same instance settings"),
+      "Another machine is also master of an address of this director. A master whose daemon was killed does not count while its addresses expire (vip_lease). The problem ends some seconds after the last sign of the other master.",
+      "allow VRRP adverts in both directions, and give both directors the same instance settings but different IP addresses; with use_vmac, allow the virtual MAC address in the hypervisor's filter"),
   ADDRESS_TAKEN(
       CRITICAL,
       "Another machine answers ARP or neighbor discovery for a virtual address.",
@@ -59,7 +59,7 @@ public enum ProblemCode {
       "fix the cause that the kernel gives; sluice keeps trying"),
   CLIENTS_UNANSWERED(
       CRITICAL,
-      "Servers pass their checks or have none, but the connections of clients are refused or never completed, or UDP flows through NAT no longer get replies. It is critical only while clients fail, and ends within 10 s after the servers serve them again.",
+      "Servers pass their checks or have none, but the connections of clients are refused or never completed, or UDP flows through NAT no longer get replies. Checks use other addresses than clients, so they do not notice a missing VIP or route on a server, a firewall ban, or a hypervisor's source address filter. The problem is critical only while clients fail, and ends within 10 s after the servers serve them again.",
       "follow the steps of 'sluice why service ADDRESS'"),
   SERVER_LOOPS(
       CRITICAL,
@@ -72,7 +72,7 @@ public enum ProblemCode {
   TABLE_FULL(
       CRITICAL,
       "The connection table is full.",
-      "make the table larger in the configuration, or shorten the timeouts"),
+      "raise 'connections' in lvs_settings and reload, or shorten the timeouts"),
   FLOATING_NOT_MOVED(
       CRITICAL,
       "The provider does not deliver a floating address to the master.",
@@ -80,7 +80,7 @@ public enum ProblemCode {
   FLOATING_CONTESTED(
       WARNING,
       "Another machine or program has taken a floating address.",
-      "stop what moves the address; if it is a director, check why adverts do not arrive"),
+      "stop the program that moves the address; if it is a director, check why adverts do not arrive"),
   ROUTER_UNREACHABLE(
       CRITICAL,
       "BIRD or FRR does not answer, so routers may send no clients here.",
@@ -112,7 +112,7 @@ public enum ProblemCode {
   TRACKER_FAILED(
       WARNING,
       "A tracker with a weight has failed, which lowers the priority of a VRRP instance. A master keeps its addresses unless a backup then has a higher priority. Without a weight, the problem is instance_fault.",
-      "fix what it tracks; if the addresses should have moved, raise the weight or remove it"),
+      "fix the script, interface or process that the tracker monitors; if the addresses should have moved, raise the weight or remove it"),
   PEER_DOWN(
       WARNING,
       "A peer does not answer on the sync port, and no adverts arrive from it. A backup sends none, so at the master a blocked port looks the same. If no director of another site answers, there is one problem for that site, which also covers the site's servers.",
@@ -123,12 +123,12 @@ public enum ProblemCode {
       "run 'sluice status' there, and undrain or fix it"),
   DIRECTOR_UNFIT(
       WARNING,
-      "This director leaves an address with its peer, because it would fail clients that the peer serves.",
-      "give both directors the same services ('sluice diff --peer'), and fix what keeps this one from its servers"),
+      "This director does not take an address over from its peer, because it would fail clients that the peer serves.",
+      "give both directors the same services ('sluice diff --peer'), and restore this director's access to its servers"),
   ALL_DIRECTORS_DRAINED(
       WARNING,
       "Every director is drained, and one of them serves anyway.",
-      "run 'sluice undrain director' on one that stays"),
+      "run 'sluice undrain director' on the director that should keep serving"),
   SERVICE_FAILS_OPEN(
       WARNING,
       "Too few servers pass their checks, so fail_open sends clients to all of them.",
@@ -212,7 +212,7 @@ public enum ProblemCode {
   CHANGE_SET_ASIDE(
       WARNING,
       "Runtime changes from two directors together would have broken --keep, so the later one was undone.",
-      "repeat the change when enough servers are back, or withdraw it"),
+      "repeat the change when enough servers are back, or leave it undone"),
   IPVS_SYNC_FAILED(
       WARNING,
       "lvs_sync_daemon does not send or receive connections.",

@@ -121,6 +121,8 @@ public sealed interface Symptom {
    * @param host the other machine's own address, if known: a real server's, if it is one
    * @param server whether that is a real server
    * @param director whether that server is also a director of the cluster
+   * @param duplicate one of this machine's own addresses that the other machine has, too; null:
+   *     none
    */
   record AddressTaken(
       InetAddress vip,
@@ -129,7 +131,8 @@ public sealed interface Symptom {
       String mac,
       @Nullable InetAddress host,
       boolean server,
-      boolean director)
+      boolean director,
+      @Nullable InetAddress duplicate)
       implements Symptom {
 
     /** A claim of a machine that is not known to be a director. */
@@ -140,12 +143,17 @@ public sealed interface Symptom {
         String mac,
         @Nullable InetAddress host,
         boolean server) {
-      this(vip, prefixLength, device, mac, host, server, false);
+      this(vip, prefixLength, device, mac, host, server, false, null);
     }
 
     /** The same claim, of a server that is also a director. */
     public AddressTaken byDirector() {
-      return new AddressTaken(vip, prefixLength, device, mac, host, server, true);
+      return new AddressTaken(vip, prefixLength, device, mac, host, server, true, duplicate);
+    }
+
+    /** The same claim, of a machine that also has one of this machine's own addresses. */
+    public AddressTaken byClone(InetAddress ownAddress) {
+      return new AddressTaken(vip, prefixLength, device, mac, null, false, false, ownAddress);
     }
 
     @Override

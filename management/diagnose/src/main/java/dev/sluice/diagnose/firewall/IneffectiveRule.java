@@ -41,13 +41,12 @@ public record IneffectiveRule(String fact, String remedy) {
     return Optional.of(
         new IneffectiveRule(
             Addresses.text(vip)
-                + " becomes the sender by "
+                + " is used for source NAT in "
                 + rule.place()
                 + ": '"
                 + rule.text()
-                + "'; answers to the port of a service may go to another server than the one that"
-                + " asked, as this kernel does not say whose they are (Linux 5.18 and later do)",
-            "another address of this machine in that rule"));
+                + "'; replies that arrive at the port of a service may reach the wrong server, because sluice cannot query conntrack before Linux 5.18",
+            "use another address of this machine in that rule"));
   }
 
   /**
@@ -63,7 +62,7 @@ public record IneffectiveRule(String fact, String remedy) {
       return Optional.empty();
     }
     String named =
-        Addresses.text(vip) + " is named by " + rule.place() + ": '" + rule.text() + "'; ";
+        Addresses.text(vip) + " appears in " + rule.place() + ": '" + rule.text() + "'; ";
     Matcher target = TARGET.matcher(rule.text());
     boolean served = namesOneOf(rule.text(), ports);
     if (!served && rule.changesDestination() && target.find()) {
@@ -76,8 +75,7 @@ public record IneffectiveRule(String fact, String remedy) {
                       + " port "
                       + port
                       + " reaches no server",
-                  "instead of the rule another virtual_server, for the port that it names, with"
-                      + " 'lb_kind NAT' and the same real_servers"))
+                  "replace the rule with a virtual_server for the original port, with 'lb_kind NAT' and the same real_servers"))
           : Optional.empty();
     }
     return served

@@ -66,7 +66,7 @@ public sealed interface Obstacle {
           ProblemCode.FORWARDING_OFF.of(
               Subject.of(Subject.Kind.SETTING, setting),
               services
-                  + ": servers with NAT or full NAT cannot serve, as this director drops their answers while "
+                  + ": servers with NAT or full NAT cannot serve, because this director drops their replies while "
                   + said.fact()
                   + ". NAT is also the default: direct routing needs 'lb_kind DR', and no forwarding",
               said.remedy());

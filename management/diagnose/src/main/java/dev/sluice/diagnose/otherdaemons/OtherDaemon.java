@@ -132,7 +132,7 @@ public record OtherDaemon(long pid, Path file, boolean vrrp, @Nullable Path runt
         + pid
         + " with the same "
         + String.join(", ", shared)
-        + ", and both would fight for it: stop it first, "
+        + ", and the two would conflict: stop it first, "
         + stop;
   }
 }

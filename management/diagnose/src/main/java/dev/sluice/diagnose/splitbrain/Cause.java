@@ -6,12 +6,17 @@ import dev.sluice.lvs.symptom.Symptom;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
 import java.net.InetAddress;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Why two routers are MASTER of one address, as far as this machine can tell. */
 public sealed interface Cause {
+  /** The kernel removes an expired address up to 1.5 s late, and a probe takes up to a second. */
+  Duration EXPIRY_MARGIN = Duration.ofMillis(2500);
+
   /**
    * Our adverts do not leave this machine.
    *
@@ -49,6 +54,29 @@ public sealed interface Cause {
 
   /** It has our address, and none of its adverts arrive. */
   record Silent(Symptom.AddressTaken claim) implements Cause {}
+
+  /** It also has this machine's own address, so the kernel discards its adverts. */
+  record SameAddress(Symptom.AddressTaken claim, InetAddress address) implements Cause {}
+
+  /**
+   * Finds the cause in another machine's answers to ARP or neighbor discovery.
+   *
+   * <p>A master whose daemon was killed keeps answering until its addresses expire. That is no
+   * second master, so only a probe after the end of that lease counts.
+   *
+   * @param probedAt when the probe that found the claim ended
+   * @return null: the claim does not show a second master yet
+   */
+  static @Nullable Cause ofClaim(
+      VrrpSnapshot.Instance master, Symptom.AddressTaken claim, Instant probedAt) {
+    InetAddress duplicate = claim.duplicate();
+    if (duplicate != null) {
+      return new SameAddress(claim, duplicate);
+    }
+    VrrpSnapshot.Lease lease = master.lease();
+    Instant expiry = master.since().plusSeconds(lease.seconds()).plus(EXPIRY_MARGIN);
+    return lease.runs() && probedAt.isBefore(expiry) ? null : new Silent(claim);
+  }
 
   /**
    * Finds the cause for an instance in the received adverts.

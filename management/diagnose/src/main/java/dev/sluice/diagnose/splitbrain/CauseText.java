@@ -18,15 +18,18 @@ import org.jspecify.annotations.Nullable;
 /** Texts and commands for every cause of two masters. */
 final class CauseText {
   private final VrrpSnapshot.Instance instance;
+  private final boolean virtualMac;
   private final String vip;
 
-  private CauseText(VrrpSnapshot.Instance instance, InetAddress vip) {
+  private CauseText(VrrpSnapshot.Instance instance, boolean virtualMac, InetAddress vip) {
     this.instance = instance;
+    this.virtualMac = virtualMac;
     this.vip = Addresses.text(vip);
   }
 
-  static Explanation of(VrrpSnapshot.Instance instance, InetAddress vip, Cause cause) {
-    return new CauseText(instance, vip).of(cause);
+  static Explanation of(
+      VrrpSnapshot.Instance instance, boolean virtualMac, InetAddress vip, Cause cause) {
+    return new CauseText(instance, virtualMac, vip).of(cause);
   }
 
   private Explanation of(Cause cause) {
@@ -44,8 +47,9 @@ final class CauseText {
               "it advertises virtual router "
                   + c.advert().virtualRouterId()
                   + ", "
+                  + "but "
                   + instance.name()
-                  + " for "
+                  + " has virtual_router_id "
                   + instance.virtualRouterId(),
               dump(c.advert()),
               "write the same virtual_router_id into both files, and reload");
@@ -55,9 +59,10 @@ final class CauseText {
       case Cause.Deaf c ->
           too(
               c.sender(),
-              "it does not receive our adverts, or drops them: its log has the cause",
+              "it does not receive our adverts, or drops them" + macFilter(),
               arriving(c.sender()),
               ask(c.sender()));
+      case Cause.SameAddress c -> sameAddress(c.claim(), Addresses.text(c.address()));
       case Cause.Silent c -> silent(c.claim());
     };
   }
@@ -89,7 +94,9 @@ final class CauseText {
             fact,
             "its own firewall drops them",
             "nft list ruleset",
-            "let it send " + protocol() + " to the other routers, also in the saved firewall rules")
+            "allow outgoing "
+                + protocol()
+                + " to the other routers, also in the saved firewall rules")
         : explain(
             fact,
             "its own firewall drops them: " + places(c.by()),
@@ -122,9 +129,9 @@ final class CauseText {
                 : Permanent.sysctl(Sysctl.dotted("ipv4", device, "rp_filter") + "=2"))
         : too(
             sender,
-            arrive + "this machine drops them then: a firewall, as it seems",
+            arrive + "do not reach sluice, so a firewall on this machine drops them",
             "nft list ruleset",
-            "let it take "
+            "allow incoming "
                 + protocol()
                 + " from "
                 + Addresses.text(sender)
@@ -167,22 +174,20 @@ final class CauseText {
             + advert.device()
             + ", and "
             + instance.name()
-            + " listens on "
-            + instance.interfaceName()
-            + " alone",
+            + " listens only on "
+            + instance.interfaceName(),
         dump(advert),
         instance.adverts().unicast()
-            ? "take '"
+            ? "remove '"
                 + configured
-                + "' out of vrrp_instance "
+                + "' from vrrp_instance "
                 + instance.name()
                 + (named
                     ? ""
                     : ", write 'dev " + instance.interfaceName() + "' after its addresses")
                 + ", then: sluice reload"
-            : "let 'interface' name the link that both machines share, in both files: here "
-                + advert.device()
-                + ", if it is that one");
+            : "in both files, set 'interface' to the link that the two machines share; here that may be "
+                + advert.device());
   }
 
   private Explanation silent(Symptom.AddressTaken claim) {
@@ -191,18 +196,39 @@ final class CauseText {
         (host == null ? "another machine (" + claim.mac() + ")" : Addresses.text(host))
             + " has "
             + Addresses.text(claim.vip())
-            + ", too, and no advert of it arrives here",
-        "it is MASTER as well, and its adverts do not leave it, or the network between"
-            + " drops them; or its daemon has died and the address has not expired yet; or somebody gave it the address manually",
+            + ", too, but no adverts arrive from that machine",
+        "it is MASTER as well, and its firewall or the network between drops the adverts; or its daemon has died and left the address behind; or somebody added the address manually"
+            + macFilter(),
         arriving(host),
-        (instance.adverts().copies().silent().isEmpty()
+        where(host)
+            + "start sluice if it does not run; otherwise run 'sluice status', and follow its remedy"
+            + (instance.adverts().copies().silent().isEmpty()
                 ? ""
-                : "if you have just changed the sync port or the key, undo that change; otherwise ")
-            + ask(host)
-            + "; if it names no cause: "
+                : "; if you have just changed the sync port or the key, undo that change")
+            + "; if there is no other cause, "
             + (instance.adverts().unicast()
-                ? "let the network pass " + protocol() + " between the two"
-                : "name each other in unicast_peer in both files"));
+                ? "allow " + protocol() + " in the network between the directors"
+                : "list the other director's address in unicast_peer, in both files"));
+  }
+
+  private Explanation sameAddress(Symptom.AddressTaken claim, String own) {
+    return explain(
+        "another machine ("
+            + claim.mac()
+            + ") has "
+            + Addresses.text(claim.vip())
+            + ", and also this director's own address "
+            + own,
+        "one machine is a clone of the other. With the same address, neither accepts the other's adverts",
+        "arping -D -c 2 -I " + claim.device() + " " + own + "  (must get no reply)",
+        "stop sluice on the clone, give that machine its own IP address and host name, also in the saved configuration, and start sluice again");
+  }
+
+  /** With a virtual MAC address, adverts have a source that a hypervisor does not expect. */
+  private String macFilter() {
+    return virtualMac
+        ? ". With use_vmac, a hypervisor's MAC address filter also drops adverts, unless it allows the virtual MAC address"
+        : "";
   }
 
   private String arriving(@Nullable InetAddress host) {
@@ -210,7 +236,7 @@ final class CauseText {
   }
 
   private static String ask(@Nullable InetAddress host) {
-    return where(host) + "sluice status, and do what it says";
+    return where(host) + "run 'sluice status', and follow its remedy";
   }
 
   private static String where(@Nullable InetAddress host) {

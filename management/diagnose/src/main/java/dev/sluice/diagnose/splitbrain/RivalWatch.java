@@ -200,7 +200,8 @@ public final class RivalWatch {
     }
     Instant since =
         stood == null ? Instant.now().truncatedTo(ChronoUnit.SECONDS) : stood.trouble.since();
-    return new Trouble(i.name(), vip, since, cause, CauseText.of(i, vip, cause));
+    boolean virtualMac = services.usesVirtualMac(i.name());
+    return new Trouble(i.name(), vip, since, cause, CauseText.of(i, virtualMac, vip, cause));
   }
 
   /** The most certain cause; null: none. */
@@ -211,6 +212,10 @@ public final class RivalWatch {
       return seen;
     }
     Symptom.AddressTaken claim = services.claims().get(i.name());
+    Cause claimed = claim == null ? null : Cause.ofClaim(i, claim, services.claimsProbedAt());
+    if (claimed instanceof Cause.SameAddress) {
+      return claimed;
+    }
     for (DroppedAdvert advert : services.droppedAdverts()) {
       // A network that returns our own packets does no harm by itself.
       boolean harmless =
@@ -232,7 +237,7 @@ public final class RivalWatch {
           ? new Cause.Deaf(conflict.sender)
           : null;
     }
-    return claim != null && twice ? new Cause.Silent(claim) : null;
+    return twice ? claimed : null;
   }
 
   /** The cause that the last two checks agree on, if it is still valid. */
@@ -325,6 +330,7 @@ public final class RivalWatch {
           Cause.OtherKind _,
           Cause.OtherInterface _,
           Cause.Deaf _,
+          Cause.SameAddress _,
           Cause.Silent _ ->
           cause;
     };

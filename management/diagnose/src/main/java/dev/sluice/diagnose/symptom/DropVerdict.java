@@ -88,7 +88,7 @@ public enum DropVerdict {
   /** Races between processors are rare, and the hold after a takeover ends with sync_wait. */
   CONTENDED(
       Fault.of(
-              "this director keeps waiting for the connections of a peer, or its processors for each other",
+              "this director is still waiting for a peer's connections after a takeover, or its CPUs compete for the same table entries",
               "check connection sync with 'sluice get peers', and the CPU load of this director")
           .beyond(0.01, 60));
 

@@ -46,28 +46,29 @@ public record DroppedAdvert(String instance, InetAddress sender, VrrpCounter rea
   public String remedy() {
     return switch (reason) {
       case AUTH_INVALID_TYPE, AUTH_TYPE_MISMATCH, AUTH_FAILURE -> same("auth_type and auth_pass");
-      case HMAC_STALE -> "set both clocks right, or allow more with time_window in auth_hmac";
+      case HMAC_STALE ->
+          "synchronize the clocks of both machines, or raise time_window in auth_hmac";
       case HMAC_MISSING, HMAC_MALFORMED, HMAC_UNKNOWN_KEY, HMAC_BAD, HMAC_REPLAY ->
-          same("auth_hmac and its keys");
+          same("auth_hmac settings and keys");
       case VERSION -> same("vrrp_version");
       case ADVERT_INTERVAL -> same("advert_int");
       case CHECKSUM, CHECKSUM_STYLE -> same("v3_checksum_as_v2 and old_unicast_checksum");
-      case TTL -> "put both on one link, or let each name the other in unicast_peer";
-      case DESTINATION_KIND -> "let each name the other in unicast_peer, or neither";
+      case TTL ->
+          "put both machines on one link, or list the other machine in unicast_peer on both";
+      case DESTINATION_KIND -> "use unicast_peer on both machines, or on neither";
       case UNICAST_SOURCE ->
-          "let each name the other in unicast_peer, with a min_ttl and max_ttl that fit";
+          "list the other machine in unicast_peer on both, and check min_ttl and max_ttl";
       case OWN_SOURCE ->
-          "let unicast_peer name the other machine, not this one; and unicast_src_ip or"
-              + " mcast_src_ip, where written, be an address of the machine itself";
+          "unicast_peer must be the other machine's address, and unicast_src_ip or mcast_src_ip the machine's own; if one machine is a clone, give it its own address";
       case OTHER_GROUP ->
           "if it is your other director, write the same virtual_ipaddress into both files; else"
               + " give one of the two groups another virtual_router_id (in CARP: another VHID)";
-      case OWNER_IGNORED -> "give priority 255 to one of the two alone";
-      default -> same("the whole vrrp_instance but for state and priority");
+      case OWNER_IGNORED -> "give priority 255 to only one of the two machines";
+      default -> same("vrrp_instance settings (except state and priority)");
     };
   }
 
   private static String same(String what) {
-    return "write " + what + " the same on both machines, and reload";
+    return "use the same " + what + " on both machines, and reload";
   }
 }

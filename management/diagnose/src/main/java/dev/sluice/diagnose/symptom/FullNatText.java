@@ -8,28 +8,63 @@ import dev.sluice.api.status.SymptomKind;
 import dev.sluice.config.PortRange;
 import dev.sluice.director.event.Explanation;
 import dev.sluice.lvs.symptom.Symptom;
+import java.net.InetAddress;
+import java.util.List;
 
 /** Explains clients without an answer whose servers see a local address of this director. */
 final class FullNatText {
   private FullNatText() {}
 
-  static Explanation unanswered(NamedScope scope, String fact) {
-    String ip = SymptomText.ip(scope);
+  static Explanation unanswered(NamedScope scope, String fact, ServerFacts servers) {
+    String local = localAddress(servers);
+    String route = SymptomText.ip(scope) + " route get " + local;
     return new Explanation(
         SymptomKind.UNANSWERED,
         SymptomText.service(scope),
         fact + ", and no answer came back to this director",
         whose(scope)
-            + " knows no way back to the local address that it sees with full NAT, or has that"
-            + " address itself; a firewall drops packets from there; or no device here has it."
-            + " Checks come from another address",
-        on(scope, ip + " route get LOCAL-ADDRESS")
-            + "  (status names it behind 'servers see'; each router on the way back needs a route)",
-        "route the local addresses to this director, and give them a device here: static_ipaddress"
-            + " { ADDRESS dev DEVICE }",
+            + " does not answer "
+            + localAddresses(servers)
+            + (servers.passesCheck() ? ", although it passes its check from another address" : "")
+            + ". Its firewall may have banned that address, it may have no route back or have the"
+            + " address itself, or "
+            + SymptomText.SOURCE_FILTER
+            + " may drop the packets",
+        on(scope, "tcpdump -ni any host " + local + " and port " + port(scope))
+            + "  (no SYN: a filter on the way; a SYN-ACK: the route back; only SYNs: the server)",
         on(
             scope,
-            "permanently open the firewall for port " + port(scope) + " from the local addresses"));
+            allowInFirewall(servers)
+                + "; if '"
+                + route
+                + "' does not lead to this director, correct that route"),
+        "if no SYN arrives, allow " + local + " for the directors in the hypervisor's filter");
+  }
+
+  /** Names the addresses that the servers see as their clients. */
+  static String localAddresses(ServerFacts servers) {
+    List<InetAddress> all = servers.localAddresses();
+    return all.isEmpty()
+        ? "the local address of full NAT"
+        : "full NAT's local address "
+            + localAddress(servers)
+            + (all.size() == 1 ? "" : " and " + (all.size() - 1) + " more");
+  }
+
+  /** The remedy for a server that has banned the local addresses. */
+  static String allowInFirewall(ServerFacts servers) {
+    String local = localAddress(servers);
+    return "permanently allow "
+        + (servers.localAddresses().size() > 1 ? "all local addresses" : local)
+        + " in the firewall (with fail2ban: add to ignoreip, and run 'fail2ban-client unban "
+        + local
+        + "')";
+  }
+
+  private static String localAddress(ServerFacts servers) {
+    return servers.localAddresses().isEmpty()
+        ? "LOCAL-ADDRESS"
+        : SymptomText.text(servers.localAddresses().getFirst());
   }
 
   static Explanation noPort(Symptom.NoPort s, NamedScope scope, String fact) {

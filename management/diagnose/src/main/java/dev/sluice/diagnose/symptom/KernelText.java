@@ -87,9 +87,9 @@ final class KernelText {
         SymptomKind.UNANSWERED,
         SymptomText.service(scope),
         fact,
-        "the firewall here sends packets for port "
+        "the firewall here redirects packets for port "
             + SymptomText.port(scope)
-            + " on to "
+            + " to "
             + receiver
             + (closed.isEmpty() ? ", which does not answer" : ", and drops them on the way there"),
         "nft list ruleset  (" + rule.place() + ")",
@@ -111,7 +111,9 @@ final class KernelText {
         "an IPsec policy of this machine demands encryption to "
             + to
             + ", and there is no key for it"
-            + (closed.isEmpty() ? "" : "; or the firewall drops what is to be encrypted"),
+            + (closed.isEmpty()
+                ? ""
+                : "; or the firewall drops the packets before they are encrypted"),
         "ip xfrm state  (must name " + to + " or its gateway)",
         "bring up the tunnel to " + to,
         closed.isEmpty()

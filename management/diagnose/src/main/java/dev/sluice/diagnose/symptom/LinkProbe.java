@@ -206,7 +206,7 @@ public final class LinkProbe {
         }
       }
     } catch (SyscallException e) {
-      LOG.log(System.Logger.Level.DEBUG, "cannot see what comes back: {0}", e.getMessage());
+      LOG.log(System.Logger.Level.DEBUG, "cannot probe for forwarding loops: {0}", e.getMessage());
     }
     return returning;
   }
@@ -281,7 +281,7 @@ public final class LinkProbe {
     } catch (SyscallException e) {
       LOG.log(
           System.Logger.Level.DEBUG,
-          "cannot ask on {0} who has the virtual addresses: {1}",
+          "cannot probe the virtual addresses on {0}: {1}",
           link.name(),
           e.getMessage());
     }
@@ -316,6 +316,8 @@ public final class LinkProbe {
         .limit(MOST)
         .forEach(again::add);
     again.addAll(question.routers);
+    List<InetAddress> own = primaryAddress(netlink, link, question.vips);
+    again.addAll(own);
     Map<InetAddress, Set<MacAddress>> second = AddressClaims.ask(link, solicitor, again, ours);
     // An address of ours may have moved to the other machine meanwhile.
     Map<InetAddress, InterfaceAddress> held = held(netlink, first.keySet());
@@ -326,7 +328,9 @@ public final class LinkProbe {
         if (!second.getOrDefault(vip, Set.of()).contains(mac)) {
           continue;
         }
-        InetAddress server = owner(question.servers, vip, second, neighbours, mac);
+        InetAddress duplicate = duplicate(own, second, mac);
+        InetAddress server =
+            duplicate == null ? owner(question.servers, vip, second, neighbours, mac) : null;
         InterfaceAddress here = held.get(vip);
         if (server != null || here != null) {
           InetAddress host = owner(question.routers, vip, second, neighbours, mac);
@@ -334,15 +338,39 @@ public final class LinkProbe {
             host = server == null ? neighbour(neighbours, vip, mac) : server;
           }
           int length = here == null ? 8 * vip.getAddress().length : here.prefixLength();
-          signs.add(
+          var claim =
               new Symptom.AddressTaken(
-                  vip, length, link.name(), mac.toString(), host, server != null));
+                  vip, length, link.name(), mac.toString(), host, server != null);
+          signs.add(duplicate == null ? claim : claim.byClone(duplicate));
         }
       }
       if (!signs.isEmpty()) {
         taken.put(vip, signs);
       }
     });
+  }
+
+  /**
+   * This machine's primary IPv4 address on a link, if it has one. IPv6 is left out, because a clone
+   * would send its reply to a neighbor solicitation to itself.
+   */
+  private static List<InetAddress> primaryAddress(
+      RouteNetlink netlink, Link link, Set<InetAddress> vips) {
+    return netlink.addresses().stream()
+        .filter(a -> a.ifindex() == link.index() && !a.movable())
+        .map(InterfaceAddress::address)
+        .filter(a -> a instanceof Inet4Address && !vips.contains(a))
+        .limit(1) // Further addresses may be shared on purpose, or be moved by another program.
+        .toList();
+  }
+
+  /** The address of this machine that a hardware address also answers for; null: none. */
+  private static @Nullable InetAddress duplicate(
+      List<InetAddress> own, Map<InetAddress, Set<MacAddress>> claims, MacAddress mac) {
+    return own.stream()
+        .filter(address -> claims.getOrDefault(address, Set.of()).contains(mac))
+        .findFirst()
+        .orElse(null);
   }
 
   /** The machine with this hardware address; null: none. */

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param exit a router on the server's link by which this machine reaches the client; null: none is
  *     known
  * @param reply the result of probing the server; null: there is none
- * @param down whether the servers fail their checks, and get clients by {@code fail_open}
+ * @param servers what the director knows about the servers
  */
 public record NetworkContext(
     @Nullable InetAddress director,
@@ -41,7 +41,7 @@ public record NetworkContext(
     @Nullable InetAddress encrypted,
     @Nullable InetAddress exit,
     @Nullable ProbeResult reply,
-    boolean down) {
+    ServerFacts servers) {
   /** The context of which nothing is known. */
   public static final NetworkContext UNKNOWN = new NetworkContext(null, null, null, false, null);
 
@@ -52,17 +52,18 @@ public record NetworkContext(
       @Nullable InetAddress client,
       boolean neighbours,
       @Nullable String closed) {
-    this(director, router, client, neighbours, closed, false, null, null, null, false);
+    this(
+        director, router, client, neighbours, closed, false, null, null, null, ServerFacts.UNKNOWN);
   }
 
   /** This context with the result of probing the server. */
   public NetworkContext with(@Nullable ProbeResult seen) {
     return new NetworkContext(
-        director, router, client, neighbours, closed, here, encrypted, exit, seen, down);
+        director, router, client, neighbours, closed, here, encrypted, exit, seen, servers);
   }
 
-  /** This context with what the checks say of the servers now. */
-  public NetworkContext withDown(boolean now) {
+  /** This context with the current facts about the servers. */
+  public NetworkContext withServers(ServerFacts now) {
     return new NetworkContext(
         director, router, client, neighbours, closed, here, encrypted, exit, reply, now);
   }
@@ -75,7 +76,8 @@ public record NetworkContext(
       Route there = routes.to(server).orElse(null);
       if (there == null || !there.forwards()) {
         boolean here = there != null && there.local();
-        return new NetworkContext(null, null, client, false, closed, here, null, null, null, false);
+        return new NetworkContext(
+            null, null, client, false, closed, here, null, null, null, ServerFacts.UNKNOWN);
       }
       Route back = client == null ? null : routes.to(client).orElse(null);
       boolean neighbours =
@@ -103,7 +105,7 @@ public record NetworkContext(
           encrypted,
           exit,
           null,
-          false);
+          ServerFacts.UNKNOWN);
     } catch (SyscallException e) {
       return new NetworkContext(
           null, null, client, false, closed); // a route that refuses leads nowhere

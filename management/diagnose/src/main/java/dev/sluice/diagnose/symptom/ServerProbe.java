@@ -108,7 +108,7 @@ public final class ServerProbe {
         }
       }
     } catch (SyscallException e) {
-      LOG.log(System.Logger.Level.DEBUG, "cannot look at servers: {0}", e.getMessage());
+      LOG.log(System.Logger.Level.DEBUG, "cannot probe servers: {0}", e.getMessage());
     }
     List<Asked> tunnelled = servers.stream().filter(a -> a.tunnel != null).toList();
     if (!tunnelled.isEmpty()) {

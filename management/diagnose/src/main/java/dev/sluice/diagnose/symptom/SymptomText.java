@@ -7,7 +7,6 @@ import dev.sluice.director.event.Explanation;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
-import dev.sluice.lvs.Permanent;
 import dev.sluice.lvs.symptom.Symptom;
 import dev.sluice.lvs.symptom.Symptom.Tried;
 import java.net.Inet6Address;
@@ -17,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 /** Explains every symptom: the probable cause with each forwarding method, and the commands. */
 public final class SymptomText {
   private static final long SECOND = 1_000_000_000L;
+
+  /** A cause that no check or probe shows, because those use the machines' own addresses. */
+  static final String SOURCE_FILTER = "a hypervisor's source address filter (port security)";
 
   private SymptomText() {}
 
@@ -30,7 +32,10 @@ public final class SymptomText {
     return switch (sign) {
       case Symptom.Unanswered s -> unanswered(s, new NamedScope(s.scope(), names), scene, dropped);
       case Symptom.Unfinished s -> unfinished(s, new NamedScope(s.scope(), names), scene);
-      case Symptom.Refused s -> refused(s, new NamedScope(s.scope(), names), scene);
+      case Symptom.Refused s -> {
+        var scope = new NamedScope(s.scope(), names);
+        yield NatText.refused(scope, fact(s.tried(), scope, "refused"), scene.servers());
+      }
       case Symptom.Returning s -> returning(s, new NamedScope(s.scope(), names), scene);
       case Symptom.NoPort s -> {
         var scope = new NamedScope(s.scope(), names);
@@ -66,14 +71,14 @@ public final class SymptomText {
           "sluice trace  (shows " + dropped.label() + ")",
           fault.remedy());
     }
-    if (scene.down() && scope.method().translates()) {
+    if (scene.servers().down() && scope.method().translates()) {
       return down(SymptomKind.UNANSWERED, scope, fact);
     }
     if (nat) {
-      return unansweredNat(s, scope, fact, scene);
+      return NatText.unanswered(s, scope, fact, scene);
     }
     if (scope.method() == ForwardingMethod.FULLNAT) {
-      return FullNatText.unanswered(scope, fact);
+      return FullNatText.unanswered(scope, fact, scene.servers());
     }
     return scope.method() == ForwardingMethod.DR && scene.router() != null
         ? routed(SymptomKind.UNANSWERED, scope, fact, scene.router())
@@ -104,83 +109,6 @@ public final class SymptomText {
         ForwardingRemedy.of(setting));
   }
 
-  private static Explanation unansweredNat(
-      Symptom.Unanswered s, NamedScope scope, String fact, NetworkContext scene) {
-    if (!s.silent() && scope.all()) {
-      // The routes work, and no server does worse than another or fails its checks.
-      return new Explanation(
-          SymptomKind.UNANSWERED,
-          service(scope),
-          fact + ", while older ones go on",
-          "a firewall or a limit on the way drops new connections, or this is a SYN flood;"
-              + " no check or probe points at a server",
-          "sluice trace  (each SYN must be followed by a reply)",
-          "find where the handshakes end with 'sluice trace'; look for a full conntrack table or a"
-              + " rate limit there, and set 'syn_proxy' against a flood",
-          on(scope, "if Recv-Q has reached Send-Q in " + listeners(scope) + ", add capacity"));
-    }
-    if (!s.silent()) {
-      return new Explanation(
-          SymptomKind.UNANSWERED,
-          service(scope),
-          fact + ", while older ones go on",
-          whose(scope)
-              + " accepts no new connections: its backlog is full, or a firewall drops them",
-          on(scope, listeners(scope) + "  (Recv-Q must be below Send-Q)"),
-          on(
-              scope,
-              "if Recv-Q has reached Send-Q in " + listeners(scope) + ", restart the service"),
-          on(scope, "permanently open the firewall for port " + port(scope)));
-    }
-    String lost = fact + ", and no answer came back through this director";
-    InetAddress director = scene.director();
-    String here = director == null ? "this director" : text(director);
-    InetAddress waiting = scene.client();
-    String client = text(waiting);
-    String ip = ip(scope) + " route";
-    if (waiting != null && scope.servers().stream().anyMatch(r -> r.address().equals(waiting))) {
-      return new Explanation(
-          SymptomKind.UNANSWERED,
-          service(scope),
-          lost,
-          scope.names().hostLabel(scope.service(), waiting)
-              + " is a server of this service and also its client: when it is sent to itself, the"
-              + " answer never leaves it, and comes from an address that it did not ask",
-          "sluice trace --host " + client,
-          "'lb_kind DR' in the virtual_server",
-          "let programs on " + client + " ask the server there directly");
-    }
-    if (waiting != null && scene.neighbours()) {
-      return new Explanation(
-          SymptomKind.UNANSWERED,
-          service(scope),
-          lost,
-          whose(scope)
-              + " answers clients of its own network directly, and these refuse an answer from an"
-              + " address that they did not ask: with NAT it must come through "
-              + here,
-          on(scope, ip + " get " + client + "  (must say: via " + here + ")"),
-          on(scope, Permanent.network(ip + " replace " + client + " via " + here)),
-          "the same for the whole network of such clients; or 'lb_kind DR' and: "
-              + addVip(scope, false));
-    }
-    return new Explanation(
-        SymptomKind.UNANSWERED,
-        service(scope),
-        lost,
-        whose(scope)
-            + " sends its answers past this director, or knows no way to the clients: with NAT its"
-            + " gateway must be "
-            + here,
-        on(
-            scope,
-            (waiting == null ? ip + " show default" : ip + " get " + client)
-                + "  (must say: via "
-                + here
-                + ")"),
-        on(scope, Permanent.network(ip + " replace default via " + here)));
-  }
-
   private static Explanation unfinished(
       Symptom.Unfinished s, NamedScope scope, NetworkContext scene) {
     String fact = fact(s.tried(), scope, "never completed");
@@ -196,8 +124,9 @@ public final class SymptomText {
         SymptomKind.UNFINISHED,
         service(scope),
         fact + ", although the servers answer through this director",
-        "the answers are lost between this director and the clients, by a firewall or"
-            + " a wrong route; or this is a SYN flood",
+        "the answers are lost between this director and the clients, because of a firewall, a wrong route or "
+            + SOURCE_FILTER
+            + "; or this is a SYN flood",
         client.isEmpty() ? "sluice trace" : "sluice trace --host " + client,
         client.isEmpty()
             ? "correct the route to the clients, also in the saved configuration"
@@ -206,24 +135,7 @@ public final class SymptomText {
                 + " route get "
                 + client
                 + " shows, also in the saved configuration",
-        "permanently open the firewall on it");
-  }
-
-  private static Explanation refused(Symptom.Refused s, NamedScope scope, NetworkContext scene) {
-    String fact = fact(s.tried(), scope, "refused");
-    if (scene.down()) {
-      return down(SymptomKind.REFUSED, scope, fact);
-    }
-    return new Explanation(
-        SymptomKind.REFUSED,
-        service(scope),
-        fact,
-        "nothing listens on port "
-            + port(scope)
-            + " there; no check tests that port, or none has noticed yet",
-        on(scope, listeners(scope)),
-        on(scope, "enable and start the service"),
-        "check that port: TCP_CHECK { connect_port " + port(scope) + " }");
+        "if the answers leave this director, allow them in the firewalls on that route and in the hypervisor's filter");
   }
 
   private static Explanation returning(
@@ -231,19 +143,22 @@ public final class SymptomText {
     Tried tried = s.tried();
     String server = scope.host();
     String fact =
-        "what is sent to "
+        "packets for "
             + server
-            + " comes back again and again: "
+            + " loop back to this director: "
             + tried.connections()
             + (tried.connections() == 1 ? " connection" : " connections")
-            + " became "
+            + " caused "
             + tried.packets()
             + " packets"
-            + "; it gets no clients while that is so";
+            + "; the server gets no clients until the loop ends";
     if (scope.method() == ForwardingMethod.DR && scene.router() != null) {
       return routed(SymptomKind.RETURNING, scope, fact, scene.router());
     }
     boolean tunnel = scope.method() == ForwardingMethod.TUN;
+    if (!tunnel && scene.servers().director()) {
+      return DirectRoutingText.director(SymptomKind.RETURNING, scope, fact);
+    }
     return new Explanation(
         SymptomKind.RETURNING,
         service(scope),
@@ -322,7 +237,7 @@ public final class SymptomText {
     } else {
       likely = who + " has the address, too: clients that use its ARP reply bypass this director";
       remedy =
-          "on one of the two take the address off its interface and out of the saved configuration; if "
+          "remove the address from one of the two machines, also from its saved configuration; if "
               + there
               + " is a real server: "
               + ServerRemedy.addVip(host == null ? "SERVER" : who, vip);
@@ -332,11 +247,11 @@ public final class SymptomText {
         vip,
         s.mac()
             + (host == null ? "" : " (" + who + ")")
-            + " says on "
+            + (ipv6 ? " answers neighbor solicitations" : " answers ARP requests")
+            + " on "
             + s.device()
-            + " that it has "
-            + vip
-            + ", which is ours",
+            + " for the virtual address "
+            + vip,
         likely,
         proof,
         remedy);

@@ -9,6 +9,7 @@ import dev.sluice.diagnose.symptom.DropVerdict;
 import dev.sluice.diagnose.symptom.LinkProbe;
 import dev.sluice.diagnose.symptom.NetworkContext;
 import dev.sluice.diagnose.symptom.ProbeResult;
+import dev.sluice.diagnose.symptom.ServerFacts;
 import dev.sluice.diagnose.symptom.ServerProbe;
 import dev.sluice.diagnose.symptom.ServerRemedy;
 import dev.sluice.director.plan.NameLookup;
@@ -88,8 +89,7 @@ final class ClientSymptoms {
 
   private final ServerInquiries inquiries;
 
-  /** Whether all servers of a symptom fail their checks, and get clients by {@code fail_open}. */
-  private final Predicate<Symptom.Scope> down;
+  private final Function<Symptom.Scope, ServerFacts> serverFacts;
 
   private final Function<ServiceTable.Service, Set<RealKey>> takenOut;
   private final Predicate<Symptom> contradicted;
@@ -111,7 +111,7 @@ final class ClientSymptoms {
 
   ClientSymptoms(
       ServerInquiries inquiries,
-      Predicate<Symptom.Scope> down,
+      Function<Symptom.Scope, ServerFacts> serverFacts,
       Function<ServiceTable.Service, Set<RealKey>> takenOut,
       Predicate<Symptom> contradicted,
       Predicate<VirtualServer.Key> fromCluster,
@@ -121,7 +121,7 @@ final class ClientSymptoms {
     this.drops = drops;
     this.settingThatDrops = settingThatDrops;
     this.names = names;
-    this.down = down;
+    this.serverFacts = serverFacts;
     this.takenOut = takenOut;
     this.contradicted = contradicted;
     this.fromCluster = fromCluster;
@@ -279,7 +279,7 @@ final class ClientSymptoms {
         LOG.log(
             System.Logger.Level.WARNING,
             "{0} sends ICMP packets for the virtual address back here. It keeps its clients,"
-                + " as it may take the port by a NAT rule; if not: {1}",
+                + " because it may accept the port through a NAT rule. If it has no such rule: {1}",
             names.get().label(s.key()) + ": " + names.get().label(s.key(), r.key()),
             ServerRemedy.addVip(
                 Addresses.text(r.key().address()), Addresses.text(s.key().address())));
@@ -380,9 +380,9 @@ final class ClientSymptoms {
         continue; // it is reported with its cause, in a moment
       }
       Symptom.Scope scope = scope(sign);
-      boolean failing = scope != null && down.test(scope);
+      ServerFacts servers = scope == null ? ServerFacts.UNKNOWN : serverFacts.apply(scope);
       ProbeResult known = reply == null && before != null ? before.scene().reply() : reply;
-      if (!sign.isConfirmed(failing || (known != null && known.showsFault()))) {
+      if (!sign.isConfirmed(servers.down() || (known != null && known.showsFault()))) {
         if (scope != null
             && before != null
             && before.scene().reply() == ProbeResult.Direct.REFUSES) {
@@ -392,12 +392,13 @@ final class ClientSymptoms {
       }
       if (before == null) {
         Instant since = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-        before = new ActiveSymptom(sign, scene(plane, sign).with(reply).withDown(failing), since);
+        before = new ActiveSymptom(sign, scene(plane, sign).with(reply), since);
       }
       NetworkContext scene = reply == null ? before.scene() : before.scene().with(reply);
       next.put(
           sign.subject(),
-          new ActiveSymptom(sign, scene.withDown(failing), before.since(), dropped(sign, before)));
+          new ActiveSymptom(
+              sign, scene.withServers(servers), before.since(), dropped(sign, before)));
     }
     standing = next;
   }

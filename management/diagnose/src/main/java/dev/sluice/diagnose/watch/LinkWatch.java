@@ -88,7 +88,7 @@ final class LinkWatch {
     try {
       answer = look.look(question);
     } catch (RuntimeException e) {
-      LOG.log(System.Logger.Level.DEBUG, "cannot look at the links: {0}", e.getMessage());
+      LOG.log(System.Logger.Level.DEBUG, "cannot probe the links: {0}", e.getMessage());
     } finally {
       // After an error, too: else this was the last probe.
       LinkProbe.Answer seen = answer;

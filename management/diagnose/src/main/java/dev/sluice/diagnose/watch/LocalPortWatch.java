@@ -97,7 +97,11 @@ public final class LocalPortWatch {
 
   /** The addresses that the servers of a service see; none: those of its clients. */
   public List<String> addresses(VirtualServer.Key service) {
-    return addresses.getOrDefault(service, Set.of()).stream().map(Addresses::text).toList();
+    return sourceAddresses(service).stream().map(Addresses::text).toList();
+  }
+
+  List<InetAddress> sourceAddresses(VirtualServer.Key service) {
+    return List.copyOf(addresses.getOrDefault(service, Set.of()));
   }
 
   private static Diagnosis diagnosis(LocalPorts ports, NameLookup names) {

@@ -83,7 +83,7 @@ final class ServerInquiries {
     try {
       replies = look.apply(due);
     } catch (RuntimeException e) {
-      LOG.log(System.Logger.Level.DEBUG, "cannot look at servers: {0}", e.getMessage());
+      LOG.log(System.Logger.Level.DEBUG, "cannot probe servers: {0}", e.getMessage());
     } finally {
       Map<Asked, ProbeResult> seen = replies;
       core.execute(() -> {

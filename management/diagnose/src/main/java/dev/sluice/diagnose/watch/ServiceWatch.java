@@ -7,6 +7,7 @@ import dev.sluice.diagnose.machine.Obstacles;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
 import dev.sluice.diagnose.symptom.DroppedAdvert;
 import dev.sluice.diagnose.symptom.LinkProbe;
+import dev.sluice.diagnose.symptom.ServerFacts;
 import dev.sluice.diagnose.symptom.ServerProbe;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.event.JournalEvent;
@@ -21,6 +22,7 @@ import dev.sluice.lvs.symptom.Symptom;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpSnapshot;
 import java.net.InetAddress;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -50,6 +52,7 @@ public final class ServiceWatch {
   private final TableWatch table;
   private final LocalPortWatch localPorts;
   private Map<String, Symptom.AddressTaken> claims = Map.of();
+  private Instant claimsProbedAt = Instant.EPOCH;
 
   /** For the thread that probes servers. */
   private volatile Set<InetAddress> vips = Set.of();
@@ -75,7 +78,7 @@ public final class ServiceWatch {
     this.signs =
         new ClientSymptoms(
             new ServerInquiries(core, asked -> ServerProbe.at(asked, vips)),
-            scope -> view.failedOpen(scope.service()).containsAll(scope.servers()),
+            this::serverFacts,
             service -> ClientProblems.takenOut(view, service),
             traffic::contradicts,
             view::isFromCluster,
@@ -147,7 +150,12 @@ public final class ServiceWatch {
       }
     }
     claims = Map.copyOf(ofInstances);
+    claimsProbedAt = Instant.now();
     signs.around(new LinkProbe.Answer(seen.routers(), seen.returning(), others));
+  }
+
+  private ServerFacts serverFacts(Symptom.Scope scope) {
+    return ServerFacts.of(view, scope, localPorts.sourceAddresses(scope.service()));
   }
 
   private boolean isDirector(@Nullable InetAddress host) {
@@ -173,6 +181,19 @@ public final class ServiceWatch {
   /** Machines that claim an address of a VRRP instance and are no real server; by instance. */
   public Map<String, Symptom.AddressTaken> claims() {
     return claims;
+  }
+
+  /** When the probe that found the {@link #claims} ended. */
+  public Instant claimsProbedAt() {
+    return claimsProbedAt;
+  }
+
+  /** Whether a VRRP instance sends its adverts from a virtual MAC address. */
+  public boolean usesVirtualMac(String instance) {
+    return view.configuration().vrrpInstances().stream()
+        .filter(i -> i.name().equals(instance))
+        .map(i -> i.link().vmac())
+        .anyMatch(vmac -> vmac != null && !vmac.ipvlan() && !vmac.transmitOnBase());
   }
 
   /** The adverts that VRRP receives and drops at present. */

@@ -27,7 +27,7 @@ class IneffectiveRuleTest {
           .as(rule)
           .hasValueSatisfying(vain -> {
             assertThat(vain.fact()).contains("port 10162 reaches no server");
-            assertThat(vain.remedy()).contains("another virtual_server");
+            assertThat(vain.remedy()).contains("replace the rule with a virtual_server");
           });
       assertThat(judged(rule, 80)).as("to a program: " + rule).isEmpty();
     }

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -57,7 +58,7 @@ class CauseTest {
         List.of(),
         List.of(),
         VrrpSnapshot.Election.none(),
-        new VrrpSnapshot.Lease(0, false),
+        new VrrpSnapshot.Lease(10, adverts.heard() > 0),
         adverts);
   }
 
@@ -116,6 +117,37 @@ class CauseTest {
         .isNull();
   }
 
+  @Test
+  void aKilledMasterIsNoSecondMasterUntilItsAddressShouldHaveExpired() {
+    var claim = new Symptom.AddressTaken(VIP, 24, "eth0", "02:00:00:00:00:07", PEER, false);
+    VrrpSnapshot.Instance successor = instance(VrrpState.MASTER, false, 5);
+    assertThat(Cause.ofClaim(successor, claim, Instant.ofEpochSecond(11))).isNull();
+    assertThat(Cause.ofClaim(successor, claim, Instant.ofEpochSecond(13)))
+        .isInstanceOf(Cause.Silent.class);
+    assertThat(Cause.ofClaim(instance(VrrpState.MASTER, false, 0), claim, Instant.ofEpochSecond(1)))
+        .as("no other master was ever heard, so none was killed")
+        .isInstanceOf(Cause.Silent.class);
+  }
+
+  @Test
+  void aCloneIsToldToChangeItsAddressAndNotToAllowVrrp() {
+    var claim = new Symptom.AddressTaken(VIP, 24, "eth0", "02:00:00:00:00:07", null, false);
+    VrrpSnapshot.Instance master = instance(VrrpState.MASTER, true, 5);
+    Cause cause = Objects.requireNonNull(Cause.ofClaim(master, claim.byClone(OWN), Instant.EPOCH));
+    Explanation e = CauseText.of(master, false, VIP, cause);
+    assertThat(e.fact()).contains("02:00:00:00:00:07", "own address 192.0.2.1");
+    assertThat(e.remedy()).contains("its own IP address").doesNotContain("VRRP");
+  }
+
+  @Test
+  void aMacFilterIsAPossibleCauseOnlyWithAVirtualMac() {
+    VrrpSnapshot.Instance master = instance(VrrpState.MASTER, false, 0);
+    assertThat(CauseText.of(master, true, VIP, new Cause.Deaf(PEER)).likely())
+        .contains("MAC address filter");
+    assertThat(CauseText.of(master, false, VIP, new Cause.Deaf(PEER)).likely())
+        .doesNotContain("MAC");
+  }
+
   /** A rule is printed only where there is a chain. */
   @Test
   void everyCauseHasAProofAndARemedy() {
@@ -136,10 +168,11 @@ class CauseTest {
             new Cause.Withheld(advert, List.of(), true),
             new Cause.Withheld(advert, List.of(), false),
             new Cause.Deaf(PEER),
+            new Cause.SameAddress(claim, OWN),
             new Cause.Silent(claim));
     for (boolean unicast : new boolean[] {true, false}) {
       for (Cause cause : causes) {
-        Explanation e = CauseText.of(instance(VrrpState.MASTER, unicast, 0), VIP, cause);
+        Explanation e = CauseText.of(instance(VrrpState.MASTER, unicast, 0), false, VIP, cause);
         assertThat(List.of(e.fact(), e.likely(), e.proof(), e.remedy()))
             .as("%s", cause)
             .allSatisfy(text -> assertThat(text).isNotBlank().doesNotContain("null"));

@@ -50,10 +50,10 @@ class SymptomTextTest {
                 "192.0.2.1:80/tcp",
                 "8 of 8 connections in the last 9 s were never completed, and no answer came back"
                     + " through this director",
-                "10.0.0.11 sends its answers past this director, or knows no way to the clients:"
-                    + " with NAT its gateway must be 10.0.0.1",
+                "10.0.0.11 does not route its replies through this director: with NAT its gateway must be 10.0.0.1. If it is, the server's firewall or a hypervisor's source address filter (port security) drops the packets",
                 "on 10.0.0.11: ip route get 198.51.100.7  (must say: via 10.0.0.1)",
-                "on 10.0.0.11: ip route replace default via 10.0.0.1 # and in the saved network configuration"));
+                "on 10.0.0.11: ip route replace default via 10.0.0.1 # and in the saved network configuration",
+                "if the route is right and 'tcpdump -ni any port 80' on the server shows no client, turn off the hypervisor's filter for the directors"));
     // A client on the server's link does not use its gateway.
     var neighbours = new NetworkContext(ip("10.0.0.1"), null, ip("10.0.0.9"), true, null);
     assertThat(explain(sign, neighbours).remedy())
@@ -120,7 +120,16 @@ class SymptomTextTest {
     InetAddress client = ip("198.51.100.7");
     var encrypted =
         new NetworkContext(
-            ip("10.0.0.1"), null, client, false, null, false, client, null, null, false);
+            ip("10.0.0.1"),
+            null,
+            client,
+            false,
+            null,
+            false,
+            client,
+            null,
+            null,
+            ServerFacts.UNKNOWN);
     assertThat(explain(new Symptom.Unfinished(scope, TRIED), encrypted))
         .satisfies(e -> {
           assertThat(e.likely()).contains("IPsec policy", "198.51.100.7");
@@ -130,7 +139,8 @@ class SymptomTextTest {
 
   private static NetworkContext here(
       boolean listens, List<ClosedChain> closed, @Nullable FirewallRule nat) {
-    return new NetworkContext(null, null, null, false, null, true, null, null, null, false)
+    return new NetworkContext(
+            null, null, null, false, null, true, null, null, null, ServerFacts.UNKNOWN)
         .with(new ProbeResult.Here(listens, closed, nat));
   }
 
@@ -150,14 +160,17 @@ class SymptomTextTest {
             null,
             ip("10.0.0.254"),
             null,
-            false);
+            ServerFacts.UNKNOWN);
     assertThat(explain(sign, scene.with(ProbeResult.Direct.SILENT)).remedy())
         .isEqualTo(
             "sluice realserver script 192.0.2.1 | ssh root@10.0.0.11 sh; or, with sluice on 10.0.0.11: sluice realserver add 192.0.2.1 --persist");
     assertThat(explain(sign, scene.with(ProbeResult.Direct.OWN_ADDRESS_ONLY)).remedy())
         .contains("listen on all addresses");
     assertThat(explain(sign, scene.with(ProbeResult.Direct.ANSWERS)).remedy())
-        .isEqualTo(
+        .startsWith(
+            "if 'tcpdump -ni any host 8.8.8.8' on the server shows no client, turn off port security")
+        .contains("if 'ip route get 8.8.8.8' there shows no route")
+        .endsWith(
             "on 10.0.0.11: ip route replace default via 10.0.0.254 # and in the saved network configuration");
     assertThat(explain(sign, scene.with(ProbeResult.Direct.THROUGH_HERE)))
         .satisfies(e -> {
@@ -279,7 +292,8 @@ class SymptomTextTest {
   /** With fail_open, a machine without power lacks neither an address nor a route. */
   @Test
   void serversThatFailTheirChecksAreNotTakenForAlive() {
-    NetworkContext down = NetworkContext.UNKNOWN.withDown(true);
+    NetworkContext down =
+        NetworkContext.UNKNOWN.withServers(new ServerFacts(true, false, false, List.of()));
     for (ForwardingMethod method : ForwardingMethod.values()) {
       Scope scope = scope("192.0.2.1", method, true, "10.0.0.11");
       for (Symptom sign :
@@ -302,11 +316,56 @@ class SymptomTextTest {
   }
 
   @Test
+  void aServerThatPassesItsCheckIsNotSaidToHaveNoListener() {
+    Scope scope = scope("192.0.2.1", ForwardingMethod.FULLNAT, true, "10.0.0.11");
+    NetworkContext checked =
+        NetworkContext.UNKNOWN.withServers(
+            new ServerFacts(false, true, false, List.of(ip("10.0.0.9"))));
+    for (Symptom symptom :
+        List.of(new Symptom.Refused(scope, TRIED), new Symptom.Unanswered(scope, TRIED, true))) {
+      Explanation e = explain(symptom, checked);
+      assertThat(e.likely())
+          .contains("local address 10.0.0.9", "firewall")
+          .doesNotContain("nothing listens");
+      assertThat(e.remedy())
+          .contains("allow 10.0.0.9 in the firewall", "'fail2ban-client unban 10.0.0.9'");
+    }
+    assertThat(explain(new Symptom.Refused(scope, TRIED), NetworkContext.UNKNOWN).likely())
+        .startsWith("nothing listens on port 80");
+  }
+
+  @Test
+  void aHypervisorsFilterIsAPossibleCauseWithEveryMethod() {
+    for (ForwardingMethod method : ForwardingMethod.values()) {
+      var symptom =
+          new Symptom.Unanswered(scope("192.0.2.1", method, true, "10.0.0.11"), TRIED, true);
+      for (ProbeResult probe : List.of(ProbeResult.Direct.ANSWERS, ProbeResult.Direct.SILENT)) {
+        assertThat(explain(symptom, NetworkContext.UNKNOWN.with(probe)).likely())
+            .as("%s, %s", method, probe)
+            .contains("hypervisor's source address filter");
+      }
+    }
+  }
+
+  @Test
+  void aServerThatIsADirectorIsNotToldToAddTheVip() {
+    Scope scope = scope("192.0.2.1", ForwardingMethod.DR, false, "10.0.0.12");
+    NetworkContext director =
+        NetworkContext.UNKNOWN.withServers(new ServerFacts(false, true, true, List.of()));
+    for (Symptom symptom :
+        List.of(new Symptom.Unanswered(scope, TRIED, true), new Symptom.Returning(scope, TRIED))) {
+      assertThat(explain(symptom, director).remedy())
+          .startsWith("on 10.0.0.12: start sluice")
+          .doesNotContain("realserver");
+    }
+  }
+
+  @Test
   void portExhaustionNamesThePorts() {
     Scope scope = scope("192.0.2.1", ForwardingMethod.FULLNAT, true, "10.0.0.11");
     assertThat(explain(new Symptom.NoPort(scope, TRIED, 16), NetworkContext.UNKNOWN).sentence())
         .contains("dropped 16 packets", "out of local ports to 10.0.0.11", "ip_local_port_range")
-        .doesNotContain("way back");
+        .doesNotContain("route back");
   }
 
   private static Explanation explain(Symptom sign, NetworkContext scene) {

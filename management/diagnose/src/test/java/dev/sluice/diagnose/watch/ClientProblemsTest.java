@@ -16,6 +16,7 @@ import dev.sluice.api.problem.Severity;
 import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.diagnose.symptom.DropVerdict;
 import dev.sluice.diagnose.symptom.LinkProbe;
+import dev.sluice.diagnose.symptom.ServerFacts;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.testing.TestDirector;
@@ -54,7 +55,7 @@ class ClientProblemsTest {
   private final ClientSymptoms symptoms =
       new ClientSymptoms(
           new ServerInquiries(_ -> {}, _ -> Map.of()),
-          _ -> false,
+          _ -> ServerFacts.UNKNOWN,
           service -> ClientProblems.takenOut(director.view(), service),
           symptom -> this.traffic.contradicts(symptom),
           _ -> false,

@@ -8,6 +8,7 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.symptom.LinkProbe;
 import dev.sluice.diagnose.symptom.ProbeResult;
+import dev.sluice.diagnose.symptom.ServerFacts;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.Plane.Handshakes;
@@ -49,7 +50,7 @@ class ClientSymptomsTest {
       new ClientSymptoms(
           new ServerInquiries(
               core::add, asked -> asked.stream().collect(Collectors.toMap(a -> a, _ -> probe))),
-          _ -> false,
+          _ -> ServerFacts.UNKNOWN,
           _ -> Set.of(),
           _ -> false,
           _ -> fromCluster,

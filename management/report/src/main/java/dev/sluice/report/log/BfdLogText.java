@@ -70,7 +70,7 @@ public final class BfdLogText {
     return switch (reason) {
       case TTL -> "; send with 'hoplimit 255' there, or allow them with max_hops here";
       case INTERFACE ->
-          "; if that is its way, give the session auth_type, or add the neighbour's subnet there";
+          "; if that route is intended, give the session auth_type, or add the neighbour's subnet there";
       default -> "";
     };
   }

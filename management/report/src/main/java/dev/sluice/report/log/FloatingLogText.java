@@ -24,7 +24,7 @@ final class FloatingLogText {
                   ? "unassigned"
                   : "held by " + e.to() + (e.here() ? " (this director)" : "");
           case FloatingEvent.Trouble e -> e.text();
-          case FloatingEvent.Recovered _ -> "the trouble is over";
+          case FloatingEvent.Recovered _ -> "the problem has ended";
         };
   }
 }

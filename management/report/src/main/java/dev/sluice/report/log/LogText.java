@@ -123,7 +123,7 @@ public final class LogText {
               e.loser()
                   + " has lost to "
                   + e.winner()
-                  + ": neither knew of the other, and the later one wins");
+                  + ": the two were made at the same time on different directors, and the later one wins");
       case JournalEvent.SiteUndrained e ->
           say(Level.INFO, "site " + e.site() + " is no longer drained");
       case JournalEvent.Floating(var e) ->
@@ -461,7 +461,7 @@ public final class LogText {
     return names.entrySet().stream()
         .map(n ->
             new Sentence(
-                Level.INFO, kind + n.getValue() + ": continues the former " + n.getKey() + why))
+                Level.INFO, kind + n.getValue() + ": was renamed from " + n.getKey() + why))
         .toList();
   }
 

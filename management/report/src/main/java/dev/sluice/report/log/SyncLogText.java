@@ -33,7 +33,10 @@ final class SyncLogText {
               + e.took().toMillis()
               + " ms";
       case SyncEvent.PeerLost e ->
-          "connections of " + Addresses.text(e.peer()) + " no longer come here: " + e.reason();
+          "connections of "
+              + Addresses.text(e.peer())
+              + " are no longer synchronized to this director: "
+              + e.reason();
       case SyncEvent.PeerRefused e ->
           "connection_sync: " + Addresses.text(e.peer()) + ": " + e.reason();
       case SyncEvent.TablesDiffer e -> "connection_sync: " + e.text();

@@ -15,7 +15,7 @@ public record ConnectionLogMetrics(long written, long overflow, long unwritten) 
     var text = new TextWriter(to);
     var out = new PrometheusText(text);
     counter(out, "lines_total", "Lines written to connection logs.").add(written);
-    counter(out, "lost_lines_total", "Lines that connection logs lack.")
+    counter(out, "lost_lines_total", "Lines of connection logs that were lost.")
         .add(overflow, "reason", "overflow")
         .add(unwritten, "reason", "file");
     text.flush();

@@ -34,7 +34,11 @@ public final class DrainMetrics {
     for (Server s : servers) {
       states.add(1, "service", s.service(), "real", s.real(), "state", s.drain().state().word());
     }
-    var since = gauge(out, "real_drained_since_seconds", "When that was, in seconds since 1970.");
+    var since =
+        gauge(
+            out,
+            "real_drained_since_seconds",
+            "Time at which the drain or maintenance of the server began, in seconds since the epoch.");
     for (Server s : servers) {
       since.add(
           Instant.parse(s.drain().since()).getEpochSecond(),

@@ -153,7 +153,9 @@ public record OverviewReports(
           address,
           false,
           false,
-          reason.isEmpty() ? "it does not say how it stands: its sluice is older" : reason,
+          reason.isEmpty()
+              ? "it runs an older version of sluice, which does not report its state"
+              : reason,
           List.of(),
           absence == null ? null : absence.since().truncatedTo(ChronoUnit.MILLIS).toString(),
           state,

@@ -72,8 +72,8 @@ public final class PeerReports {
       all.add(
           ProblemCode.SYNC_PEER_MISSING.of(
               Subject.DIRECTOR,
-              PREFIX + "no other director is named, so connections break if this one fails",
-              "write 'peer ADDRESS' into the block, for each of the others"));
+              PREFIX + "no peer is configured, so connections break if this one fails",
+              "add 'peer ADDRESS' to the block for each other director, and reload"));
     }
     var states = new PeerStates(snapshot.peers(), view);
     // Without services there are no connections that a takeover could keep.
@@ -156,7 +156,7 @@ public final class PeerReports {
           case NO_SOCKET ->
               new Diagnosis(
                   "the sync datagrams of " + p.label() + " cannot be received on " + port,
-                  "end the program that 'ss -ulpn' shows on that port, or set another 'port' in connection_sync on all directors");
+                  "stop the program that 'ss -ulpn' shows on that port, or set another 'port' in connection_sync on all directors");
           case NOT_SENT ->
               new Diagnosis(
                   p.label()
@@ -200,11 +200,11 @@ public final class PeerReports {
           subject,
           PREFIX
               + (forwards
-                  ? "connections from here are not known at "
+                  ? "the connections of this director are not synchronized to "
                       + peer
                       + ", and would break if this director failed"
                   : peer + " does not receive this director's state"),
-          "see why by 'sluice get peers' there");
+          "run 'sluice get peers' on " + peer + " to see why");
     }
     boolean refused = p.absence() != null && p.absence().refused();
     return ProblemCode.PEER_NOT_IN_SYNC.of(
@@ -229,6 +229,6 @@ public final class PeerReports {
             + " in "
             + names.label(server.service())
             + ", which the configuration here does not have: they cannot continue here",
-        "compare the configurations of both");
+        "run 'sluice diff --peer', and apply the same configuration to both directors");
   }
 }

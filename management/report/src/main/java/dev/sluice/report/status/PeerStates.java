@@ -175,7 +175,7 @@ final class PeerStates {
                       ? " cannot forward " + Addresses.text(address)
                       : " is in FAULT for " + instance.name())
                   + (lacksBackup(instance) ? ": there is no working backup" : ""),
-              "'sluice status' there says why");
+              "run 'sluice status' on " + Addresses.text(peer.address()) + " to see why");
         }
         backsUp |= theirs != null;
       }

@@ -55,7 +55,7 @@ final class TrackerProblems {
                     tracker.evidence(),
                     master
                         ? "clients of " + instance.name() + " still come here"
-                        : "this director is no working backup for " + instance.name()))
+                        : "this director cannot act as a backup for " + instance.name()))
         .criticalIf(master);
   }
 
@@ -83,6 +83,8 @@ final class TrackerProblems {
                 instance.name(),
                 instance.effectivePriority(),
                 master ? "; it is still MASTER" : ""),
-        master ? "" : "fix what it tracks; 'sluice get trackers' has details");
+        master
+            ? ""
+            : "fix the script, interface or process that the tracker monitors; 'sluice get trackers' has details");
   }
 }

@@ -257,8 +257,8 @@ public final class WhichAnswers {
       }
     }
     if (state != null && state.serving() == Serving.WITHDRAWN) {
-      return "no client comes here: " + vip + " is not announced" + here;
+      return "no clients reach this director: " + vip + " is not announced" + here;
     }
-    return "no client comes here: neither a device nor a VRRP instance has " + vip + here;
+    return "no clients reach this director: neither a device nor a VRRP instance has " + vip + here;
   }
 }
