@@ -120,6 +120,25 @@ class ClusterSitesVerbsTest {
     assertThat(CommandLine.run("simulate", file, "--kill", "north@30s").exitCode()).isZero();
   }
 
+  @Test
+  void checkWarnsOfAListenAddressThatOnlyThisDirectorHas() throws IOException {
+    LoadResult result =
+        checkOnN1(
+            """
+            cluster {
+              director n1 10.1.0.11
+              director n2 10.1.0.12
+            }
+            api {
+              listen 10.1.0.11:9180
+              plain
+            }
+            """);
+    assertThat(result.diagnostics())
+        .anyMatch(
+            d -> d.code().equals(LoadResult.LISTENS_ELSEWHERE) && d.message().startsWith("on n2"));
+  }
+
   private LoadResult checkOnN1(String text) throws IOException {
     Path file = Path.of(write("sluice.conf", text));
     return OtherSitesCheck.addTo(
