@@ -189,8 +189,8 @@ run_rest() {
   local guest checks
   fetch_test_tools &
   build_tests
-  # Scenarios start the packed archive, too. Else the first of them would pack it while others run.
-  tools/dist archive >/dev/null 2>&1 &
+  # Scenarios start the archive's runtime, too. Else the first of them would link it while others run.
+  tools/dist runtime >/dev/null 2>&1 &
   SLUICE_BUILD=whole as_owner forwarding/plane-xdp/src/main/bpf/build.sh
   await_caches
   wait

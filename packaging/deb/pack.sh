@@ -35,18 +35,25 @@ cp "$packaging/systemd/sluice.service" "$tree/usr/lib/systemd/system/"
 cp "$packaging/sluice.conf" "$tree/etc/sluice/"
 install -D -m 644 -t "$tree/usr/share/dbus-1/system.d" "$packaging/dbus/sluice.conf"
 install -D -m 644 -t "$tree/etc/fail2ban/action.d" "$packaging/fail2ban/sluice.conf"
+install -D -m 644 "$packaging/logrotate" "$tree/etc/logrotate.d/sluice"
 cp "$runtime/legal/copyright" "$tree/usr/share/doc/sluice/copyright"
+node "$root/tools/copy-manual.mjs" "$tree/usr/share/doc/sluice"
 # Manual pages, completion, keywords for editors.
 "${emulator[@]}" "$runtime/bin/java" --enable-native-access=dev.sluice.linux \
   --module dev.sluice.cli/dev.sluice.cli.Main help --write-share "$tree/usr/share"
 # For the machine that watches the directors.
 cp "$packaging/monitoring/"* "$tree/usr/share/sluice/"
 find "$tree/usr/share/man" -type f -exec gzip -9n {} +
-cp "$packaging/deb/"{postinst,prerm,postrm} "$tree/DEBIAN/"
+conffiles=(/etc/sluice/sluice.conf /etc/fail2ban/action.d/sluice.conf /etc/logrotate.d/sluice)
+for script in preinst postinst prerm postrm; do
+  sed "s|@CONFFILES@|${conffiles[*]}|" "$packaging/deb/$script" >"$tree/DEBIAN/$script"
+  chmod 755 "$tree/DEBIAN/$script"
+done
 printf 'interest-noawait sluice-restart\n' >"$tree/DEBIAN/triggers"
-printf '%s\n' /etc/sluice/sluice.conf /etc/fail2ban/action.d/sluice.conf >"$tree/DEBIAN/conffiles"
+printf '%s\n' "${conffiles[@]}" >"$tree/DEBIAN/conffiles"
 sed -e "s/@VERSION@/1:$version/" -e "s/@ARCHITECTURE@/$architecture/" -e "s/@GLIBC@/$glibc/" \
   -e "s/@SIZE@/$(du -sk --apparent-size "$tree" | cut -f1)/" "$packaging/deb/control" >"$tree/DEBIAN/control"
+"$root/tools/sbom" check "$tree"
 pack sluice "$architecture"
 
 # The names of the programs that it replaces.

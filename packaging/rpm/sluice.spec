@@ -10,6 +10,7 @@ Requires: libc.so.6(GLIBC_%{glibc})(64bit), libelf.so.1()(64bit), libpcre2-8.so.
 Requires: libstdc++.so.6()(64bit)
 Requires(pre): shadow-utils
 Recommends: kmod, nftables
+Suggests: logrotate
 AutoReqProv: no
 %define _binary_payload w1.xzdio
 %define _build_id_links none
@@ -69,6 +70,8 @@ fi
 %dir /etc/fail2ban
 %dir /etc/fail2ban/action.d
 %config(noreplace) /etc/fail2ban/action.d/sluice.conf
+%dir /etc/logrotate.d
+%config(noreplace) /etc/logrotate.d/sluice
 /usr/bin/sluice
 /usr/lib/sluice
 /usr/lib/systemd/system/sluice.service

@@ -204,7 +204,7 @@ class SignalsTest {
     Path folder = launcher.resolveSibling(".build/dist");
     if (!isPackedSince(folder, build)) {
       String pack = launcher.resolveSibling("tools/dist").toString();
-      Command.run(List.of(pack, "archive"), "", Duration.ofMinutes(10)).orThrow();
+      Command.run(List.of(pack, "runtime"), "", Duration.ofMinutes(10)).orThrow();
     }
     return packed(folder).orElseThrow();
   }
@@ -215,14 +215,10 @@ class SignalsTest {
     }
   }
 
-  /** Whether the archive is newer than a file; the files in it have the time of the commit. */
   private static boolean isPackedSince(Path folder, Path file) throws IOException {
-    if (!Files.isDirectory(folder)) {
-      return false;
-    }
-    try (Stream<Path> all = Files.list(folder)) {
-      return all.filter(p -> p.toString().endsWith(".tar.gz"))
-          .anyMatch(p -> p.toFile().lastModified() > file.toFile().lastModified());
-    }
+    return Files.isDirectory(folder)
+        && packed(folder)
+            .filter(p -> p.toFile().lastModified() > file.toFile().lastModified())
+            .isPresent();
   }
 }

@@ -119,7 +119,8 @@ public final class ManualPages {
     page.heading("FILES")
         .term("/etc/sluice/sluice.conf", "the service's configuration")
         .term("/run/sluice", "control sockets and pid file")
-        .term("/var/lib/sluice", "runtime overrides, API tokens, events, rollback state");
+        .term("/var/lib/sluice", "runtime overrides, API tokens, events, rollback state")
+        .term("/usr/share/doc/sluice/docs/README.md", "the contents page of the manual");
     return page.heading("SEE ALSO")
         .text(
             CONFIGURATION
