@@ -1,0 +1,57 @@
+"""Runs the demo of an installed sluice in the guest of packaging/trial/kernel, and judges its JSON report.
+
+Usage: kernel-demo.py SLUICE
+"""
+
+import json
+import platform
+import socket
+import subprocess
+import sys
+
+HOST_NAME = "guest-4711"
+
+# The steps that need redispatch and connection_sync, which IPVS does not have.
+NEED_EBPF = [3, 9]
+
+# With IPVS, a request that is in progress may fail when the VIP moves, as it does in the steps 5 to 8.
+PASS_WITH_IPVS = [1, 2, 4]
+
+
+def check(what: str, holds: bool) -> bool:
+    print("ok " if holds else "FAILED ", "demo:", what)
+    return holds
+
+
+def main() -> int:
+    socket.sethostname(HOST_NAME)
+    # The demo shows its steps on standard error, which becomes the guest's log.
+    demo = subprocess.run([sys.argv[1], "demo", "-o", "json"], stdout=subprocess.PIPE, text=True, check=False)
+    print(demo.stdout)
+    report = json.loads(demo.stdout)
+    steps = report["steps"]
+    passed = [step["number"] for step in steps if step["passed"]]
+    system = platform.freedesktop_os_release()
+    # The kernel of Debian 11 refuses the eBPF programs.
+    plane = "ipvs" if platform.release().startswith("5.10.") else "xdp"
+    results = [
+        check("the report names the kernel", report["kernel"] == platform.release()),
+        check("it names the distribution", report["distribution"].startswith(system["ID"])),
+        check("it says that SELinux is disabled", report["selinux"] == "disabled"),
+        check("it does not contain the host name", HOST_NAME not in demo.stdout),
+        check(f"the data plane is {plane}", report["plane"] == plane),
+        check("all steps ran", len(steps) == report["step_count"] and report["error"] is None),
+    ]
+    if plane == "xdp":
+        results.append(check("all steps passed", len(passed) == len(steps) and report["passed"]))
+        results.append(check("the exit status is 0", demo.returncode == 0))
+    else:
+        excused = [step["number"] for step in steps if step["cannot_pass"]]
+        results.append(check(f"it says that the steps {NEED_EBPF} cannot pass", excused == NEED_EBPF))
+        results.append(check(f"the steps {PASS_WITH_IPVS} passed", set(PASS_WITH_IPVS) <= set(passed)))
+        results.append(check("the exit status is 1", demo.returncode == 1 and not report["passed"]))
+    return 0 if all(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
