@@ -32,7 +32,7 @@ start_sluice /usr/lib/sluice/bin/java -Dsluice.launcher=/usr/bin/sluice -Dsluice
 TEXT
 chmod 755 "$tree/usr/bin/sluice"
 cp "$packaging/systemd/sluice.service" "$tree/usr/lib/systemd/system/"
-cp "$packaging/sluice.conf" "$tree/etc/sluice/"
+install -D -m 644 -t "$tree/usr/share/sluice" "$packaging/sluice.conf"
 install -D -m 644 -t "$tree/usr/share/dbus-1/system.d" "$packaging/dbus/sluice.conf"
 install -D -m 644 -t "$tree/etc/fail2ban/action.d" "$packaging/fail2ban/sluice.conf"
 install -D -m 644 "$packaging/logrotate" "$tree/etc/logrotate.d/sluice"
@@ -44,7 +44,7 @@ node "$root/tools/copy-manual.mjs" "$tree/usr/share/doc/sluice"
 # For the machine that watches the directors.
 cp "$packaging/monitoring/"* "$tree/usr/share/sluice/"
 find "$tree/usr/share/man" -type f -exec gzip -9n {} +
-conffiles=(/etc/sluice/sluice.conf /etc/fail2ban/action.d/sluice.conf /etc/logrotate.d/sluice)
+conffiles=(/etc/fail2ban/action.d/sluice.conf /etc/logrotate.d/sluice)
 for script in preinst postinst prerm postrm; do
   sed "s|@CONFFILES@|${conffiles[*]}|" "$packaging/deb/$script" >"$tree/DEBIAN/$script"
   chmod 755 "$tree/DEBIAN/$script"

@@ -23,6 +23,7 @@ if command -v rpmbuild >/dev/null; then
   mkdir -p "$tree/usr/share/zsh/site-functions"
   mv "$tree/usr/share/zsh/vendor-completions/_sluice" "$tree/usr/share/zsh/site-functions/"
   rmdir "$tree/usr/share/zsh/vendor-completions"
+  cp "$tree/usr/share/sluice/sluice.conf" "$tree/etc/sluice/"
   pack_rpm sluice "$machine"
 
   tree=$work/sluice-compat
