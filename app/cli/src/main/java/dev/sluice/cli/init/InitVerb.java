@@ -78,7 +78,8 @@ public final class InitVerb implements Verb {
   @Override
   public List<Example> examples() {
     return List.of(
-        new Example("Create the file by answering questions", "sluice init"),
+        new Example(
+            "Write the configuration of a new cluster by answering questions", "sluice init"),
         new Example(
             "Balance over two real servers",
             "sluice init --director lb1=192.0.2.11 --director lb2=192.0.2.12 --vip"
