@@ -48,9 +48,10 @@ public final class ManualPages {
       # Command reference
 
       This page describes every command. It is generated from the same declarations as `sluice help`,
-      the man pages and shell completion. [Rules for all commands](commands.md) explains names,
+      the man pages and shell completion. [Rules for all commands](%s) explains names,
       runtime overrides, exit codes and JSON output.
-      """;
+      """
+          .formatted("commands.md");
 
   private final Map<String, String> environment;
 
