@@ -54,9 +54,10 @@ check_all() {
   local copy log=$root/.build/checks.log status=0
   copy=$(as_owner mktemp -d)
   as_owner cp -r --parents pom.xml .mvn ./*/*/pom.xml ./*/*/src "$copy"
+  # The copy has no tools/, so SLUICE_BUILD must turn off the profile plain-maven.
   # Where the kernel schedules by groups, a priority ranks a process only within its own: sched(7).
   # shellcheck disable=SC2016 # The inner shell expands them.
-  (cd "$copy" && as_owner setsid -w nice -n 19 chrt --idle 0 \
+  (cd "$copy" && SLUICE_BUILD=whole as_owner setsid -w nice -n 19 chrt --idle 0 \
     sh -c 'echo 19 >/proc/self/autogroup; echo $$ >"$0"; exec "$@"' "$checks_pid" \
     mvn -B -ntp -T 2 --fail-at-end verify -DskipTests -Dexec.skip -Dmdep.skip) >"$log" 2>&1 || status=$?
   rm -rf "$copy" "$checks_pid"
