@@ -294,6 +294,9 @@ final class Subsystems {
     if (watch.asksVrrp()) {
       vrrp.states(states -> core.soon(() -> watch.heard(states)));
     }
+    if (watch.hasUndecidedClaims()) {
+      vrrp.states(states -> core.soon(() -> watch.judgeClaims(states)));
+    }
   }
 
   /** Once a second. */

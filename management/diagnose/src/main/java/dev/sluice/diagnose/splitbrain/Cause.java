@@ -2,11 +2,11 @@ package dev.sluice.diagnose.splitbrain;
 
 import dev.sluice.diagnose.firewall.DroppingChain;
 import dev.sluice.diagnose.symptom.DroppedAdvert;
+import dev.sluice.diagnose.symptom.FormerMaster;
 import dev.sluice.lvs.symptom.Symptom;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
 import java.net.InetAddress;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -14,9 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Why two routers are MASTER of one address, as far as this machine can tell. */
 public sealed interface Cause {
-  /** The kernel removes an expired address up to 1.5 s late, and a probe takes up to a second. */
-  Duration EXPIRY_MARGIN = Duration.ofMillis(2500);
-
   /**
    * Our adverts do not leave this machine.
    *
@@ -73,9 +70,7 @@ public sealed interface Cause {
     if (duplicate != null) {
       return new SameAddress(claim, duplicate);
     }
-    VrrpSnapshot.Lease lease = master.lease();
-    Instant expiry = master.since().plusSeconds(lease.seconds()).plus(EXPIRY_MARGIN);
-    return lease.runs() && probedAt.isBefore(expiry) ? null : new Silent(claim);
+    return FormerMaster.mayHaveAnswered(master, probedAt) ? null : new Silent(claim);
   }
 
   /**

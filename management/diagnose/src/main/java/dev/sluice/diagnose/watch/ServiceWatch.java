@@ -6,6 +6,7 @@ import dev.sluice.api.problem.Subject;
 import dev.sluice.diagnose.machine.Obstacles;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
 import dev.sluice.diagnose.symptom.DroppedAdvert;
+import dev.sluice.diagnose.symptom.FormerMaster;
 import dev.sluice.diagnose.symptom.LinkProbe;
 import dev.sluice.diagnose.symptom.ServerFacts;
 import dev.sluice.diagnose.symptom.ServerProbe;
@@ -53,6 +54,9 @@ public final class ServiceWatch {
   private final LocalPortWatch localPorts;
   private Map<String, Symptom.AddressTaken> claims = Map.of();
   private Instant claimsProbedAt = Instant.EPOCH;
+
+  /** A probe in which a director that is also a server claims a VIP; it waits for VRRP's state. */
+  private LinkProbe.@Nullable Answer undecided;
 
   /** For the thread that probes servers. */
   private volatile Set<InetAddress> vips = Set.of();
@@ -151,7 +155,34 @@ public final class ServiceWatch {
     }
     claims = Map.copyOf(ofInstances);
     claimsProbedAt = Instant.now();
-    signs.around(new LinkProbe.Answer(seen.routers(), seen.returning(), others));
+    var answer = new LinkProbe.Answer(seen.routers(), seen.returning(), others);
+    undecided = others.stream().anyMatch(Symptom.AddressTaken::director) ? answer : null;
+    if (undecided == null) {
+      signs.around(answer);
+    }
+  }
+
+  /** Whether {@link #judgeClaims} has to be called now. */
+  public boolean hasUndecidedClaims() {
+    return undecided != null;
+  }
+
+  /** Reports the last probe, without the claims of a director that may just have been killed. */
+  public void judgeClaims(VrrpSnapshot states) {
+    LinkProbe.Answer seen = undecided;
+    undecided = null;
+    if (seen != null) {
+      var lasting = seen.taken().stream().filter(taken -> !mayExpire(taken, states)).toList();
+      signs.around(new LinkProbe.Answer(seen.routers(), seen.returning(), lasting));
+    }
+  }
+
+  private boolean mayExpire(Symptom.AddressTaken taken, VrrpSnapshot states) {
+    Set<String> owners = view.instancesOf(taken.vip());
+    return taken.director()
+        && states.instances().stream()
+            .anyMatch(
+                i -> owners.contains(i.name()) && FormerMaster.mayHaveAnswered(i, claimsProbedAt));
   }
 
   private ServerFacts serverFacts(Symptom.Scope scope) {
