@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -131,7 +132,7 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     String local =
         source.members().stream().filter(this::isLocal).map(Member::name).findFirst().orElse(null);
     Goal goal = source.goal().from(Origin.ofFiles(local, file, source.goal().files()));
-    return run(goal, source.members(), source.sites(), options());
+    return run(goal, source.members(), source.sites(), options(), local == null ? file : null);
   }
 
   /** Gives this director the files that a peer runs; returns the exit status. */
@@ -148,7 +149,7 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
                         + peer
                         + ", with its own file"));
     var plan = CatchUp.from(peer, self, block, this::connect, options());
-    return run(plan.goal(), plan.members(), plan.sites(), plan.options());
+    return run(plan.goal(), plan.members(), plan.sites(), plan.options(), null);
   }
 
   /**
@@ -159,7 +160,7 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
   public int rollback(@Nullable Path file) {
     if (file != null) {
       var source = SourceFile.read(file);
-      return run(new Goal.Rollback(), source.members(), source.sites(), options());
+      return run(new Goal.Rollback(), source.members(), source.sites(), options(), file);
     }
     String hint = "; 'sluice rollback --all FILE' takes the directors from a file";
     Step.State state = ownState(hint);
@@ -169,7 +170,11 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
       throw CommandException.failed(state.running().configFile() + " has no cluster block" + hint);
     }
     return run(
-        new Goal.Rollback(), members, SiteMap.of(members, state.running().sites()), options());
+        new Goal.Rollback(),
+        members,
+        SiteMap.of(members, state.running().sites()),
+        options(),
+        null);
   }
 
   private RolloutOptions options() {
@@ -204,7 +209,13 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     }
   }
 
-  private int run(Goal goal, List<Member> members, SiteMap sites, RolloutOptions options) {
+  private int run(
+      Goal goal,
+      List<Member> members,
+      SiteMap sites,
+      RolloutOptions options,
+      @Nullable Path rollbackFile) {
+    UnaryOperator<String> complete = text -> withLoginOptions(withRollbackFile(text, rollbackFile));
     Terminal terminal = context.terminal();
     boolean json = Output.of(line) == Output.JSON;
     PrintStream out = json ? terminal.err() : terminal.out();
@@ -218,8 +229,8 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
             options,
             out::println,
             terminal.err()::println);
-    RolloutAnswer outcome = runReportingSignals(rollout, terminal);
-    String summary = withLoginOptions(summary(goal, outcome));
+    RolloutAnswer outcome = runReportingSignals(rollout, terminal, complete);
+    String summary = complete.apply(summary(goal, outcome));
     if (json) {
       terminal.out().println(Api.toJson(outcome));
     } else if (outcome.result() == RolloutResult.DONE
@@ -235,13 +246,19 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
       outcome.reasons().forEach(reason -> out.println("overridden by --force: " + reason));
     } else {
       terminal.complain(summary);
-      outcome.reasons().forEach(reason -> terminal.err().println("  " + withLoginOptions(reason)));
+      outcome.reasons().forEach(reason -> terminal.err().println("  " + complete.apply(reason)));
     }
     return switch (outcome.result()) {
       case DONE, POSSIBLE -> ExitCode.OK;
       case REFUSED, INCOMPLETE, UNRECOGNIZED -> ExitCode.FAILED;
       case ROLLED_BACK, NOTHING_TO_ROLL_BACK -> ExitCode.NO;
     };
+  }
+
+  /** A machine that is no director knows the directors only from the file of this command. */
+  static String withRollbackFile(String text, @Nullable Path file) {
+    String command = "'" + new Goal.Rollback().command();
+    return file == null ? text : text.replace(command + "'", command + " " + file + "'");
   }
 
   /** Without this command's --ssh and --sudo, an advised command could not reach the directors. */
@@ -258,8 +275,9 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
   }
 
   /** The agents end their trials when a signal ends this process, so it only has to say so. */
-  private RolloutAnswer runReportingSignals(Rollout rollout, Terminal terminal) {
-    var hook = new Thread(() -> terminal.complain(withLoginOptions(rollout.interruption())));
+  private RolloutAnswer runReportingSignals(
+      Rollout rollout, Terminal terminal, UnaryOperator<String> complete) {
+    var hook = new Thread(() -> terminal.complain(complete.apply(rollout.interruption())));
     Runtime.getRuntime().addShutdownHook(hook);
     try {
       return rollout.run();

@@ -2,6 +2,7 @@ package dev.sluice.cli.rollout;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,5 +29,14 @@ class RolloutCallTest {
     assertThat(RolloutCall.withLoginOptions(advice, "ssh -i $KEY", true))
         .isEqualTo(
             "repeat 'sluice apply new.conf --all --ssh=\"ssh -i \\$KEY\" --sudo' or run 'sluice status'");
+  }
+
+  @Test
+  void anAdvisedRollbackNamesTheFileThatListsTheDirectors() {
+    String advice = "repeat 'sluice rollback --all' when possible";
+
+    assertThat(RolloutCall.withRollbackFile(advice, null)).isEqualTo(advice);
+    assertThat(RolloutCall.withRollbackFile(advice, Path.of("lb.conf")))
+        .isEqualTo("repeat 'sluice rollback --all lb.conf' when possible");
   }
 }
