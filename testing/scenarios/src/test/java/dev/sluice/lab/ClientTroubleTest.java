@@ -194,7 +194,7 @@ class ClientTroubleTest {
     awaitSigns(lab, director, "unanswered");
     director.awaitOutput(
         "status", "on " + DirectRouting.REALS.get(1) + ": sluice realserver add " + VIP);
-    assertThat(director.process().log()).doesNotContain("comes back");
+    assertThat(director.process().log()).doesNotContain("loop back to this director");
   }
 
   @Test
@@ -212,7 +212,11 @@ class ClientTroubleTest {
         "status", "clients go elsewhere", DirectRouting.REALS.get(1), "arp_ignore");
     assertThat(net.director.verb("why", "vip", VIP).out().lines().findFirst().orElse(""))
         .contains(
-            "is MASTER", "(" + DirectRouting.REALS.get(1) + ") says on eth0 that it has " + VIP);
+            "is MASTER",
+            "("
+                + DirectRouting.REALS.get(1)
+                + ") answers ARP requests on eth0 for the virtual address "
+                + VIP);
 
     // After the announcements of the takeover, a client that believes the server keeps its word.
     lab.await(
