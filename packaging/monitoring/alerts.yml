@@ -46,7 +46,7 @@ groups:
             is out of reach, look at its console and its switch.
 
       - alert: SluiceServiceDown
-        # Not on a standby while another director serves the clients: see SluiceBackupCannotServe.
+        # Not on a backup while another director serves the clients: see SluiceBackupCannotServe.
         expr: >-
           sluice_service_up == 0 unless
           (sluice_service_standby and on (job, service)

@@ -466,6 +466,7 @@ export type ServerWaitAnswer = {
   idle: number;
   waiting_for: Array<string>;
   notes: Array<string>;
+  code: string | null;
 };
 
 export type Service = {

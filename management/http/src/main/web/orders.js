@@ -127,7 +127,7 @@ export function switchOver(instance) {
  */
 export function standForward(instance) {
   propose({
-    title: `End the standby of ${instance}`,
+    title: `End the drain of ${instance}`,
     command: () => `sluice switchover ${quoted(instance)} --back`,
     plan: async () => [`If it has the higher priority, this director becomes MASTER of ${instance} again.`],
     carryOut: async () => {

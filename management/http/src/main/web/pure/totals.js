@@ -35,7 +35,7 @@ export function totals({ name, directors, services, rates_lack }, rates) {
   const drained = add((one) => one.draining);
   const serversDown = Math.max(0, servers - inRotation - drained);
   const rate = sum(services.map((one) => rates.get(one.name)));
-  const where = services.length > 0 && services.every((one) => elsewhere(one.serving)) ? `${name} is on standby` : `on ${name}`;
+  const where = services.length > 0 && services.every((one) => elsewhere(one.serving)) ? `${name} gets no clients` : `on ${name}`;
   const clients = services.map((one) => one.clients);
   const failed = total(clients, "failed_per_second");
   const scope = rates_lack?.length ? `without ${count(rates_lack.length, "director")}` : "on all directors";

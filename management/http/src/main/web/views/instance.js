@@ -42,7 +42,7 @@ export function Instance() {
       ${
         mayChange.value &&
         vrrp?.stands_back_since &&
-        html`<button type="button" onClick=${() => standForward(why.instance)}>End standby</button>`
+        html`<button type="button" onClick=${() => standForward(why.instance)}>End drain</button>`
       }
     </div>
     <p class="verdict">${capital(why.verdict)}</p>

@@ -23,6 +23,8 @@ public record Failure(String error, @Nullable Code code) {
     NOT_FOUND,
     UNKNOWN_INSTANCE,
     GENERATION_CONFLICT,
+    FORCE_REQUIRED,
+    NOT_DRAINED,
     UNRECOGNIZED
   }
 

@@ -141,19 +141,15 @@ public final class KeywordDocs {
     line(out, "default", entry.standard());
     line(out, "also", String.join(", ", entry.aliases()));
     line(out, "old name", String.join(", ", entry.oldNames()));
-    line(out, "since", since(entry));
+    if (entry.since().equals("sluice")) {
+      line(out, "origin", "a keyword of sluice; keepalived does not know it");
+    } else if (!entry.since().isEmpty()) {
+      line(out, "since", "keepalived " + entry.since());
+    }
     line(out, "instead", entry.deprecation());
     line(out, "secret", entry.secrecy().part());
     line(out, "note", note(entry));
     return out.append('\n').toString();
-  }
-
-  private static String since(Entry entry) {
-    return switch (entry.since()) {
-      case "" -> "";
-      case "sluice" -> "sluice; keepalived does not know it";
-      default -> "keepalived " + entry.since();
-    };
   }
 
   private static String note(Entry entry) {

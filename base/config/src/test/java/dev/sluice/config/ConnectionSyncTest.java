@@ -173,6 +173,6 @@ final class ConnectionSyncTest {
   @Test
   void theExplanationSaysThatKeepalivedDoesNotKnowIt() {
     assertThat(KeywordDocs.explain(KeywordDocs.find("connection_sync").getFirst()))
-        .contains("since:    sluice; keepalived does not know it\n");
+        .contains("origin:   a keyword of sluice; keepalived does not know it\n");
   }
 }

@@ -69,7 +69,7 @@ class SwitchoverTest {
         b.verb("switchover", "web"),
         "web is BACKUP here, not MASTER: run this command on the master, 10.98.0.1");
     refused(a.verb("switchover", "web", "--to", "10.98.0.7"), "names no director 10.98.0.7");
-    refused(a.verb("switchover", "web", "--back"), "web is not on standby");
+    refused(a.verb("switchover", "web", "--back"), "web is not drained here");
 
     HeldConnections holder = HeldConnections.hold(client, VIP, HELD_PORT, 1, HELD);
     List<Probe> probes = new ArrayList<>();

@@ -155,9 +155,7 @@ public final class MachineCall {
 
   /** Whether the deadline has ended the connections, and no director sends new ones. */
   static boolean showsReset(ServerWaitAnswer ofDaemon) {
-    return ofDaemon.futile()
-        && ofDaemon.connections() > 0
-        && ofDaemon.waitingFor().stream().noneMatch(why -> why.contains(" is not drained on "));
+    return ofDaemon.futile() && ofDaemon.connections() > 0 && !ofDaemon.notDrained();
   }
 
   /** Brings the machine back, and waits at most so long for that. */

@@ -131,14 +131,14 @@ public final class SwitchoverVerb implements Verb {
               + (took == null ? "" : String.format(Locale.ROOT, " after %.0f ms", took))
               + (back
                   ? ""
-                  : "; this director stays on standby until 'sluice switchover "
+                  : "; this director stays drained for it until 'sluice switchover "
                       + answer.instances().getFirst()
                       + " --back'");
       case POSSIBLE ->
           names
-              + (back ? " would no longer be on standby" : " would move")
+              + (back ? " would no longer be drained here" : " would move")
               + (answer.successor() == null ? "" : " to " + answer.successor());
-      case STAYS -> names + " is no longer on standby; " + answer.reason();
+      case STAYS -> names + " is no longer drained here; " + answer.reason();
       case REFUSED -> "no switchover of " + names + ": " + answer.reason();
       default -> names + ": " + answer.reason();
     };

@@ -201,7 +201,7 @@ final class Preflight {
     if (!foreign.isEmpty()) {
       objections.refuseIfAny(
           List.of(prefix + ForeignFiles.refusal(director.state().running(), foreign)));
-    } else if (refused != null && !refused.contains(DAEMONS_OFFER)) {
+    } else if (refused != null && !director.preview().needsForce()) {
       objections.refuseIfAny(List.of(prefix + refused));
     } else if (goal instanceof Goal.Apply && refused == null && !director.name().equals(self)) {
       objections.refuseIfAny(

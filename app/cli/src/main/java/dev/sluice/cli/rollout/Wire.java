@@ -22,6 +22,10 @@ final class Wire {
       "a message was cut off or not understood: are both versions of sluice the same?";
 
   private static final String ANSWER = "answer";
+
+  /** The kind of that answer, as in {@code Failure.Code}. Older agents send "failed". */
+  private static final String UNKNOWN_REQUEST = "unknown_request";
+
   private static final Map<String, Integer> FAILURES =
       Map.of("busy", Agent.BUSY, "stopped", Agent.STOPPED);
 
@@ -33,8 +37,14 @@ final class Wire {
 
   /** Has an agent answer a request. */
   static String serve(String request, Agent agent) {
+    Step step;
     try {
-      return line(ANSWER, agent.carryOut(step(request)));
+      step = step(request);
+    } catch (CommandException _) {
+      return MARK + UNKNOWN_REQUEST + " " + NOT_UNDERSTOOD;
+    }
+    try {
+      return line(ANSWER, agent.carryOut(step));
     } catch (InvalidPathException _) {
       return MARK + "failed the name of an included file needs a UTF-8 locale there; rename it";
     } catch (CommandException e) {
@@ -51,6 +61,9 @@ final class Wire {
 
   static <T> T answer(String line, Class<T> type) {
     String[] words = words(line);
+    if (words[0].equals(UNKNOWN_REQUEST)) {
+      throw garbled();
+    }
     if (!words[0].equals(ANSWER)) {
       throw new CommandException(FAILURES.getOrDefault(words[0], ExitCode.FAILED), words[1]);
     }

@@ -185,7 +185,7 @@ final class Header {
               + v.state().word()
               + " "
               + HumanUnits.since(v.since(), now)
-              + (v.standsBackSince() == null ? "" : " (standby)");
+              + (v.standsBackSince() == null ? "" : " (drained)");
       String more = "and " + (instances.size() - shown) + " more";
       boolean last = shown == instances.size() - 1;
       if (used + 2 + text.length() + (last ? 0 : 2 + more.length()) > columns) {

@@ -3,6 +3,7 @@ package dev.sluice.cli.change;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Api;
+import dev.sluice.api.Failure;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.status.ServerTrouble;
 import dev.sluice.api.status.StatusReport;
@@ -42,6 +43,11 @@ class MachineCallTest {
     assertThat(showsReset(true, left)).isTrue();
     assertThat(showsReset(false, left)).isFalse();
     assertThat(showsReset(true, left, "192.0.2.11:80 is not drained on lb2")).isFalse();
+    assertThat(
+            MachineCall.showsReset(
+                new ServerWaitAnswer(
+                    false, true, 17, 0, List.of(left), List.of(), Failure.Code.NOT_DRAINED)))
+        .isFalse();
   }
 
   private static boolean showsReset(boolean futile, String... reasons) {

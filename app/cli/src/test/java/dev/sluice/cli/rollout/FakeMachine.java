@@ -181,7 +181,8 @@ final class FakeMachine implements Machine {
         0,
         links,
         inspection,
-        impacts.apply(next));
+        impacts.apply(next),
+        null);
   }
 
   @Override

@@ -52,6 +52,7 @@ class HealthGateTest {
             5,
             null,
             null,
+            null,
             null);
     return new HealthGate(change, before, new VipGate(List.of(), before, _ -> List.of()), at(0));
   }

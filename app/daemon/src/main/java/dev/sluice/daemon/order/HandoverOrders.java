@@ -169,7 +169,7 @@ public final class HandoverOrders {
       Files.deleteIfExists(untilRestart);
     } catch (IOException e) {
       String text =
-          "a restart would end this director's standby: cannot remove "
+          "a restart would end this director's drain: cannot remove "
               + untilRestart
               + ": "
               + FileError.reason(e);
@@ -218,8 +218,7 @@ public final class HandoverOrders {
       switchovers.store(since);
     } catch (IOException e) {
       String text =
-          "after a restart this router would forget that it is on standby (switchover): "
-              + FileError.reason(e);
+          "after a restart this router would forget that it is drained: " + FileError.reason(e);
       journal.accept(new JournalEvent.Vrrp(new VrrpEvent.Warning("", text)));
     }
   }

@@ -25,7 +25,7 @@ final class StandingBack {
         StateFile.load(
                 file,
                 Checksum.FIRST_LINE,
-                "the standby state of earlier switchovers is lost",
+                "the record of earlier switchovers is lost",
                 StandingBack::parse)
             .orElse(Map.of());
   }

@@ -3,6 +3,7 @@ package dev.sluice.daemon.reload;
 import dev.sluice.api.Answer;
 import dev.sluice.api.Failure;
 import dev.sluice.api.config.Candidate;
+import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.Links;
@@ -118,9 +119,11 @@ public final class RolloutPreview {
     ServicePlan planAfter = plan(next);
     var servers = new ChangedServers(planBefore, planAfter);
     Cluster.Director self = next.cluster() == null ? null : next.cluster().self();
+    String refusal =
+        Objects.toString(preview.refusal(loaded, running, force, rival, candidate), null);
     return Answer.of(
         new ChangePreview(
-            Objects.toString(preview.refusal(loaded, running, force, rival, candidate), null),
+            refusal,
             self == null ? null : self.name(),
             changes,
             remarks,
@@ -138,8 +141,10 @@ public final class RolloutPreview {
             servers.checkSeconds(),
             links(before, next),
             Inspector.of(running.loaded(), loaded, planBefore, planAfter),
-            ServiceImpacts.between(
-                planBefore, planAfter, loaded.duplicatedSince(running.loaded()))));
+            ServiceImpacts.between(planBefore, planAfter, loaded.duplicatedSince(running.loaded())),
+            refusal != null && refusal.contains(ReloadAnswer.forceCommand("apply"))
+                ? Failure.Code.FORCE_REQUIRED
+                : null));
   }
 
   /** The addresses of the running services. */

@@ -72,7 +72,7 @@ final class SecondMaster {
         return new Diagnosis(
             "vrrp_instance "
                 + instance.name()
-                + " would start anew at another address, and a backup would become a second master",
+                + " would restart with another source address, and a backup would become a second master",
             "run 'sluice drain director' here, and then use 'sluice apply --all'");
       }
       if (master.isEmpty() && mayProbe && !mute.isEmpty()) {

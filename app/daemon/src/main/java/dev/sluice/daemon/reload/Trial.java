@@ -22,7 +22,7 @@ record Trial(Candidate candidate, Reloader.Running before, Instant until, long g
   /** Why it has ended, for the log: {@code --all} ends it by the same request as an operator. */
   String cause(boolean requested, String usual) {
     return requested && candidate.rollsOut()
-        ? "because the change of all directors was called off"
+        ? "because the rollout to all directors was canceled"
         : usual;
   }
 

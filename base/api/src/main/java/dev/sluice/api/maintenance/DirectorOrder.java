@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * A command to move the addresses of all VRRP instances, and the announced ones, to other
  * directors.
  *
- * @param back ends the standby state that this command caused
+ * @param back ends the drain that this command began
  * @param force also move the addresses of instances that the other directors are not ready for
  * @param waits answer only when the other directors have taken the addresses
  * @param dryRun only say whether all can go

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param instance its name, or that of a sync group
  * @param to the director that is to have them: its address or host name; null: whoever is next
- * @param back ends the standby state that this command caused
+ * @param back ends the drain that this command began
  * @param force without asking the other directors
  * @param by who sent the command, for the log; null: unknown. By HTTP it is always the token
  */

@@ -3,8 +3,8 @@ package dev.sluice.api.override;
 import io.avaje.jsonb.Json;
 
 /**
- * A director of the cluster that is drained as a real server. It is probably on standby as well, so
- * only {@code undrain machine} is sure to bring all of it back.
+ * A director of the cluster that is drained as a real server. Its director is probably drained as
+ * well, so only {@code undrain machine} is sure to bring all of it back.
  *
  * @param name its name in the {@code cluster} block
  * @param here whether it is the director that answers

@@ -326,7 +326,7 @@ public enum ProblemCode {
   STATE_DAMAGED(
       WARNING,
       "A state file was found damaged, and its contents are lost.",
-      "restore what is missing, then delete the damaged file"),
+      "if drains or other runtime changes are lost, enter them again; to end this warning, delete the damaged file"),
   THREAD_FAILING(
       WARNING,
       "A thread of the daemon has died or keeps failing, and its work is retried. The problem ends"

@@ -1,5 +1,7 @@
 package dev.sluice.api.rollout;
 
+import dev.sluice.api.Failure;
+import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.loss.ServiceImpact;
 import io.avaje.jsonb.Json;
 import java.util.List;
@@ -21,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param links null: its daemon or agent is too old to tell
  * @param inspection null: the agent or the daemon is of a version without it
  * @param impacts on each service of the running files; null: the agent or the daemon is older
+ * @param code the kind of the refusal; null for other kinds, and from older daemons
  */
 @Json
 public record ChangePreview(
@@ -39,7 +42,15 @@ public record ChangePreview(
     int checkSeconds,
     @Nullable Links links,
     @Nullable Inspection inspection,
-    @Nullable List<ServiceImpact> impacts) {
+    @Nullable List<ServiceImpact> impacts,
+    Failure.@Nullable Code code) {
+  /** Whether {@code --force} overrides the refusal. An older daemon only says so in its text. */
+  public boolean needsForce() {
+    return code == null
+        ? refused != null && refused.contains(ReloadAnswer.forceCommand("apply"))
+        : code == Failure.Code.FORCE_REQUIRED;
+  }
+
   /**
    * A server that has to pass its checks.
    *

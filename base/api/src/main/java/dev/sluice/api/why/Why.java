@@ -250,7 +250,7 @@ public record Why(
         add(
             "switchover",
             false,
-            "it is on standby since "
+            "it has been drained since "
                 + i.standsBackSince()
                 + " after a switchover or drain, and does not preempt; to end that: 'sluice"
                 + " switchover "

@@ -49,7 +49,8 @@ public final class LostState {
         kept,
         new Diagnosis(
             "%s: %s is damaged: %s".formatted(loss, file, cause),
-            "restore what is missing, then delete " + kept));
+            "if drains or other runtime changes are lost, enter them again; to end this warning, delete "
+                + kept));
   }
 
   /**

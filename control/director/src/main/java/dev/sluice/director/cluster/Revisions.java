@@ -236,7 +236,8 @@ public final class Revisions {
             ? ProblemCode.CONFIG_OUTDATED.of(
                 Subject.DIRECTOR,
                 "this director and " + peer + " each have a change that the other one has missed",
-                "choose a director whose change you will make again; if it is this one, " + command)
+                "decide which file to keep; to keep the file of %s, %s, and then repeat this director's edit"
+                    .formatted(peer, command))
             : ProblemCode.CONFIG_OUTDATED.of(
                 Subject.DIRECTOR,
                 "this director has an old file: it has missed revision %d, which %s has"

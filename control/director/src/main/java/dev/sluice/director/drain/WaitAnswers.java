@@ -1,5 +1,6 @@
 package dev.sluice.director.drain;
 
+import dev.sluice.api.Failure;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.sync.ServerUse.Admission;
@@ -38,8 +39,9 @@ final class WaitAnswers {
             true,
             0,
             0,
-            List.of(label(server.id) + " is not drained on this director"),
-            List.of());
+            List.of(label(server.id) + ServerWaitAnswer.NOT_DRAINED + "this director"),
+            List.of(),
+            Failure.Code.NOT_DRAINED);
       }
     }
     long cutOff = servers.stream().mapToLong(s -> s.cutOff).sum();
@@ -98,7 +100,7 @@ final class WaitAnswers {
         (sharesChanges && row.serves() ? waitingFor : notes)
             .add(
                 names.label(server.id.service(), server.id.server())
-                    + " is not drained on "
+                    + ServerWaitAnswer.NOT_DRAINED
                     + peer.name()
                     + (row.serves()
                         ? ", which has the clients"
@@ -154,6 +156,9 @@ final class WaitAnswers {
         left,
         idle,
         waitingFor.stream().limit(MOST).toList(),
-        notes.stream().limit(MOST).toList());
+        notes.stream().limit(MOST).toList(),
+        waitingFor.stream().anyMatch(why -> why.contains(ServerWaitAnswer.NOT_DRAINED))
+            ? Failure.Code.NOT_DRAINED
+            : null);
   }
 }

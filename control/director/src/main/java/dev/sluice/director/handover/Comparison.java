@@ -69,7 +69,7 @@ record Comparison(List<Difference> differences, Set<Kind> gains) {
     if (to.election().standby() != null) {
       String remedy = ": " + to.election().undrain();
       Kind kind = to.election().standby();
-      String state = kind == Kind.DRAINED ? " is drained" : " is on standby after a switchover";
+      String state = kind == Kind.DRAINED ? " is drained" : " is drained after a switchover";
       all.add(new Difference(kind, to.name() + state, remedy));
     }
     if (to.election().routers().stream()

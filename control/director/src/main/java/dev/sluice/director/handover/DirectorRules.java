@@ -194,7 +194,7 @@ final class DirectorRules {
     if (drained == null && standing.isEmpty()) {
       return refused(
           announced == null || !groups.isEmpty()
-              ? "this director is not on standby, so there is no drain to end"
+              ? "this director is not drained, so there is no drain to end"
               : "this director is not drained: its configuration already applies");
     }
     // Without a peer that announces, the clients are here already.

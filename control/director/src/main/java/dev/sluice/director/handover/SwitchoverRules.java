@@ -72,7 +72,7 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
       if (one.state() != VrrpState.MASTER) {
         String state = one.name() + " is " + one.state() + " here, not MASTER";
         if (one.standsBackSince() != null) {
-          return state + ": it is already on standby; use --back to end that";
+          return state + ": it is already drained here; use --back to end that";
         }
         InetAddress master = one.master();
         return master == null
@@ -88,7 +88,7 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
       Instance first = group.first();
       return refused(
           group,
-          "%s is not on standby; 'sluice why instance %s' says why it is %s"
+          "%s is not drained here; 'sluice why instance %s' says why it is %s"
               .formatted(first.name(), first.name(), first.state()));
     }
     Objections found = inquiry.onReturn(group);

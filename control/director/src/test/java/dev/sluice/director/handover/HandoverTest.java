@@ -83,7 +83,7 @@ class HandoverTest {
     assertThat(switchOver(true, false).result()).isEqualTo(MoveResult.DONE);
     assertThat(pair.isAtA()).isTrue();
     assertThat(pair.a.last(Effect.StoreSwitchovers.class).since()).isEmpty();
-    assertThat(switchOver(true, false).reason()).contains("is not on standby");
+    assertThat(switchOver(true, false).reason()).contains("is not drained here");
   }
 
   @Test

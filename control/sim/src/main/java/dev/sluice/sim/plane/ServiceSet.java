@@ -1,5 +1,6 @@
 package dev.sluice.sim.plane;
 
+import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.Plane.ApplyResult;
 import dev.sluice.lvs.Plane.Unsupported;
@@ -115,7 +116,7 @@ final class ServiceSet {
         return new Unsupported(
             key,
             "the server " + real.key() + " is of another address family than the service",
-            "lb_kind FNAT or TUN, or a server of the same family");
+            "use a server of the same family, or lb_kind TUN or FNAT (" + FullNat.CAVEAT + ")");
       }
     }
     return null;

@@ -181,7 +181,7 @@ public sealed interface Phase {
     HIGHER("has the higher priority"),
     EQUAL("has our priority and was there first"),
     NOPREEMPT("has the lower priority, and stays because of nopreempt"),
-    ORDERED("has the lower priority, and stays because this router is on standby (switchover)"),
+    ORDERED("has the lower priority, and stays because this router is drained (switchover)"),
     BARRED("has the lower priority, and stays because "),
     UNFIT("has the lower priority, and stays because "),
     DELAYED("has the lower priority: we take over after preempt_delay"),

@@ -108,7 +108,7 @@ public final class BfdLogText {
           e.diagnostic() == BfdDiagnostic.TIMED_OUT
               ? peer + " no longer receives our packets"
               : e.diagnostic() == BfdDiagnostic.NONE
-                  ? peer + " starts anew"
+                  ? peer + " has restarted the session"
                   : peer + " says Down: " + e.diagnostic().words();
       case BfdEvent.PeerAdminDown _ -> takenDown(event.party().peer());
       case BfdEvent.AdminDown _ -> "it is administratively down here";

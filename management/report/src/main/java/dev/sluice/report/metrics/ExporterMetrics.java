@@ -89,7 +89,7 @@ public final class ExporterMetrics {
         out.family(
             "keepalived_vrrp_excluded_state",
             PrometheusText.Type.GAUGE,
-            "The same by address of virtual_ipaddress_excluded.");
+            "0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT; by address of virtual_ipaddress_excluded.");
     for (Instance i : instances) {
       states(excluded, i, i.config().held().excludedAddresses());
     }

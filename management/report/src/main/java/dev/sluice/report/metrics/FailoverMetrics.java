@@ -17,9 +17,7 @@ public final class FailoverMetrics {
     var out = new PrometheusText(text);
     var flapping =
         out.family(
-            "sluice_vrrp_flapping",
-            PrometheusText.Type.GAUGE,
-            "1 while the instance fails over again and again.");
+            "sluice_vrrp_flapping", PrometheusText.Type.GAUGE, "1 while the instance is flapping.");
     for (String instance : instances) {
       flapping.add(failovers.isFlapping(instance, System.nanoTime()) ? 1 : 0, "instance", instance);
     }
@@ -27,7 +25,7 @@ public final class FailoverMetrics {
         out.family(
             "sluice_vrrp_last_failover_timestamp_seconds",
             PrometheusText.Type.GAUGE,
-            "When the instance last became MASTER or stopped being it without a switchover.");
+            "Time of the last failover to or from this director, in seconds since the epoch.");
     for (String instance : instances) {
       Instant at = failovers.last(instance);
       if (at != null) {

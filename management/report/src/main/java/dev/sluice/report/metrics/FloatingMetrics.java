@@ -30,28 +30,28 @@ final class FloatingMetrics {
         out.family(
             "sluice_floating_warnings",
             PrometheusText.Type.GAUGE,
-            "Troubles of the floating address."),
+            "Current problems of the floating IP."),
         addresses,
         a -> (long) a.troubles().size());
     each(
         out.family(
             "sluice_floating_moves_total",
             PrometheusText.Type.COUNTER,
-            "Changes of its holder that this daemon has seen."),
+            "Moves of the floating IP between machines that this daemon has seen."),
         addresses,
         FloatingReport::moves);
     each(
         out.family(
             "sluice_floating_calls_total",
             PrometheusText.Type.COUNTER,
-            "Operations at the provider: reading, taking, checking."),
+            "Calls to the provider to read or move the floating IP, or to check the permission."),
         addresses,
         FloatingReport::calls);
     each(
         out.family(
             "sluice_floating_failed_calls_total",
             PrometheusText.Type.COUNTER,
-            "Operations at the provider that failed."),
+            "Failed calls to the provider."),
         addresses,
         FloatingReport::failedCalls);
   }

@@ -198,7 +198,9 @@ public final class Metrics {
   }
 
   private void announce(AnnounceReport report) throws IOException {
-    var states = gauge("announce_state", "1 for the class that the address has, or withdrawn.");
+    var states =
+        gauge(
+            "announce_state", "1 for the current announcement class of the VIP, or for withdrawn.");
     for (AnnounceReport.Address a : report.addresses()) {
       for (RouteState state : OpenEnum.known(RouteState.class).reversed()) {
         states.add(state == a.state() ? 1 : 0, "address", a.address(), "state", state.word());
@@ -221,7 +223,10 @@ public final class Metrics {
     for (KubernetesReport.Pool pool : report.pools()) {
       size.add(pool.size(), "pool", pool.name());
     }
-    var used = gauge("kubernetes_pool_used_addresses", "Addresses of the pool that Services have.");
+    var used =
+        gauge(
+            "kubernetes_pool_used_addresses",
+            "Addresses of the pool that are assigned to Services.");
     for (KubernetesReport.Pool pool : report.pools()) {
       used.add(pool.used(), "pool", pool.name());
     }

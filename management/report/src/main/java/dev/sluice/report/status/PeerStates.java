@@ -182,7 +182,7 @@ final class PeerStates {
     }
     return backsUp && summary.standing() != null && summary.standing().drained()
         ? new Diagnosis(
-            peer.label() + " is drained or on standby, so it may not be ready to take over",
+            peer.label() + " is drained, so it may not be ready to take over",
             "when the work on it is done, "
                 + DrainedMachines.remedy(view.configuration(), view.overrides(), peer))
         : null;

@@ -81,7 +81,7 @@ class AvoidableStoriesTest {
       Fault.of(Kind.SWITCHOVER, A, 10, FOR_GOOD), Fault.of(Kind.DRAIN, B, 18, FOR_GOOD)
     };
     assertThat(Stories.told(Story.of(1, PAIR, faults)))
-        .anyMatch(line -> line.contains("refused: a (10.1.0.1) is on standby after a switchover"));
+        .anyMatch(line -> line.contains("refused: a (10.1.0.1) is drained after a switchover"));
   }
 
   @Test

@@ -1,6 +1,7 @@
 package dev.sluice.plane.xdp.service;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.Plane.Unsupported;
@@ -81,7 +82,7 @@ public final class UnsupportedServices {
         return no(
             s,
             "the server " + r.key() + " is of another address family than the service",
-            "lb_kind FNAT or TUN, or a server of the same family");
+            "use a server of the same family, or lb_kind TUN or FNAT (" + FullNat.CAVEAT + ")");
       }
     }
     return Optional.empty();
