@@ -336,6 +336,12 @@ __noinline int promote(struct opening *o)
 		if (c) {
 			number = meta & REAL_MASK;
 			state = o->event >= EV_SCTP ? ST_SCTP_ESTABLISHED_NEW : ST_ESTABLISHED_NEW;
+			/*
+			 * During a handover the handshake may be a peer's, and this ACK the last segment of its
+			 * connection. The entry keeps the handshake's time, so that the peer's copy of the end is newer.
+			 */
+			if (config.knobs & KNOB_AWAITING && o->event != EV_FIN)
+				o->flow.since = READ(c->seen);
 			/* Counted twice for a moment, it could overload the server. */
 			if (claim_conn(&o->flow, number, state | COUNTED)) {
 				if (config.features & FEATURE_FULL) {

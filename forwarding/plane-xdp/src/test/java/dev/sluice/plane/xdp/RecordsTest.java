@@ -655,6 +655,27 @@ class RecordsTest {
     });
   }
 
+  /** The new master has only the handshake, and gets the ACK of the server's repeated FIN. */
+  @Test
+  void aLastAckAtTheNewMasterDoesNotKeepAnEndedConnectionEstablished() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.DR));
+      byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
+      assertThat(r.share()).hasSize(1);
+      r.master.plane.setClock(1000.15);
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+      byte[] _ = r.forward(r.master, r.request(1, FIN | ACK, 501));
+
+      r.master.plane.setClock(1000.45);
+      r.backup.plane.setClock(1000.45);
+      r.backup.plane.awaitConnections(true);
+      byte[] _ = r.forward(r.backup, r.request(1, ACK, 502));
+      copyTable(r);
+
+      assertThat(states(r.backup)).containsExactly("FIN_WAIT");
+    });
+  }
+
   /** The master gives a port out again as soon as both sides have finished. */
   @Test
   void theEndOfAConnectionReachesTheBackupAfterItsLocalPortHasChangedHands() {
