@@ -994,6 +994,26 @@ class RecordsTest {
     });
   }
 
+  /** A director that has just started gets no records until it has the whole table. */
+  @Test
+  void aHandoverSendsAHandshakeThatReusesAClosedEntry() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.DR));
+      byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+      byte[] _ = r.forward(r.master, r.request(1, FIN | ACK, 501));
+      r.master.plane.setClock(1001.3);
+      r.backup.plane.setClock(1001.3);
+      byte[] _ = r.forward(r.master, r.request(1, SYN, 0).next(70_000, 0, SYN));
+      copyTable(r);
+
+      var _ =
+          r.backup.plane.connectionStore().enter(r.master.plane.connectionStore().ownHalfOpen());
+
+      assertThat(states(r.backup)).containsExactly("SYN_RECV");
+    });
+  }
+
   /** The server answers a SYN that has passed before the entry ended, as after a takeover. */
   @ParameterizedTest
   @EnumSource(names = {"NAT", "FULLNAT"})

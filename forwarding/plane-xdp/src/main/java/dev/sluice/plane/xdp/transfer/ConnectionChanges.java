@@ -10,6 +10,7 @@ import dev.sluice.plane.xdp.maps.ChangeFlags;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.Arrays;
 import java.util.BitSet;
 
 /**
@@ -44,6 +45,10 @@ final class ConnectionChanges {
 
   private static final int TIMES = 1 << 16;
   private static final int RECENT = 1 << 18;
+
+  /** How many of the latest handshakes on reused entries are remembered; a power of two. */
+  private static final int MAX_REOPENED = 1024;
+
   private static final int LOOKS = 1 << 8;
   private static final int AT_ONCE = 1 << 10;
 
@@ -95,6 +100,11 @@ final class ConnectionChanges {
   /** The ways that changed last, and where those of each look begin. */
   private final SparseLongs recent = new SparseLongs(RECENT, arena);
 
+  /** A ring of the ways in which a scan has found a handshake. */
+  private final int[] reopened = new int[MAX_REOPENED];
+
+  private long reopenedCount;
+
   private final long[] begins = new long[LOOKS];
   private long changes;
 
@@ -143,6 +153,21 @@ final class ConnectionChanges {
       case TIME_WAIT, CLOSE, LAST_ACK, SCTP_CLOSED, SCTP_REJECTED -> true;
       default -> false;
     };
+  }
+
+  static boolean isHandshake(ConnectionState state) {
+    return state == ConnectionState.SYN_RECV || state == ConnectionState.SYNACK;
+  }
+
+  /**
+   * The ways that have lately held a handshake. A handshake is in the main table only if its SYN
+   * has met the entry of the client's previous connection. Finding those would otherwise take a
+   * walk through the whole table.
+   */
+  int[] reopenedWays() {
+    return Arrays.stream(reopened, 0, (int) Math.min(reopenedCount, MAX_REOPENED))
+        .distinct()
+        .toArray();
   }
 
   private static boolean isClosingTcp(ConnectionState state) {
@@ -278,6 +303,9 @@ final class ConnectionChanges {
     int state = meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK;
     int says = said(key, meta);
     boolean same = (int) mark == says;
+    if (changed && isHandshake(ConnectionState.of(state))) {
+      reopened[(int) reopenedCount++ & MAX_REOPENED - 1] = way;
+    }
     // An entry that a revisit finds changed has a flag, which says whose it is.
     if (!reported[state] || !(same || changed || copied)) {
       return;

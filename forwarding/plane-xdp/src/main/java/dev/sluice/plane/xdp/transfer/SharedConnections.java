@@ -373,12 +373,23 @@ public final class SharedConnections implements ConnectionStore {
   }
 
   @Override
-  public List<SharedConnection> ownHalfOpen() {
-    return handshakes(
-        Duration.ZERO,
-        HALF_OPEN,
-        PAGE,
-        entry -> !peerHandshakes.contains(halfOpenKey(entry), entry.seen()));
+  public synchronized List<SharedConnection> ownHalfOpen() {
+    if (closed) {
+      return List.of();
+    }
+    var page = new PageBuilder(0);
+    page.found.addAll(
+        handshakes(
+            Duration.ZERO,
+            HALF_OPEN,
+            PAGE,
+            entry -> !peerHandshakes.contains(halfOpenKey(entry), entry.seen())));
+    for (int way : marks.reopenedWays()) {
+      if (page.found.size() < PAGE) {
+        page.addHandshake(way);
+      }
+    }
+    return page.found;
   }
 
   private synchronized List<SharedConnection> handshakes(
@@ -461,6 +472,29 @@ public final class SharedConnections implements ConnectionStore {
           && port.numbers().proxied() == Layout.PROXY_WAITING) {
         marks.again(way); // its numbers are not known yet, and its state will not say when
       } else if (made != null
+          && SharedMemory.getLong(maps.connections, at + Layout.Conn.KEY) == key) {
+        found.add(made);
+      }
+    }
+
+    /** Adds the entry of this way if it is a recent handshake. */
+    void addHandshake(long way) {
+      long at = way * Layout.Conn.SIZE;
+      long key = SharedMemory.getLong(maps.connections, at + Layout.Conn.KEY);
+      int meta = SharedMemory.getInt(maps.connections, at + Layout.Conn.META);
+      int idle = idle(now - SharedMemory.getInt(maps.connections, at + Layout.Conn.SEEN));
+      ConnectionState state = ConnectionState.of(meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK);
+      if (key <= 0 || !ConnectionChanges.isHandshake(state) || idle > HALF_OPEN.toMillis() / 10) {
+        return;
+      }
+      int real = meta & Layout.REAL_MASK;
+      Server server = server(names, (int) (key >>> Layout.SERVICE_SHIFT), real);
+      long postponed = ports.postponed();
+      SharedConnection made =
+          server == null ? null : connection(at, key, server, real, state, idle);
+      SharedMemory.keepReadsInOrder();
+      if (made != null
+          && ports.postponed() == postponed
           && SharedMemory.getLong(maps.connections, at + Layout.Conn.KEY) == key) {
         found.add(made);
       }
