@@ -140,19 +140,39 @@ final class Pair {
 
   private void switchInstances(boolean back) {
     for (Family family : network.families) {
-      request(
-          master,
+      String command =
           """
           {"verb":"switchover","switchover":{"instance":"%s","back":%s}}\
           """
-              .formatted(family.word(), back),
-          "done");
+              .formatted(family.word(), back);
+      Json answer = master.send(command);
+      // After the previous move the whole table is copied, and the peer's report waits behind it.
+      if (answer.text().contains("did not report the health of its services in time")) {
+        network.lab.await(
+            "both directors to be in sync", () -> isInSync(master) && isInSync(backup));
+        answer = master.send(command);
+      }
+      expect(master, command, answer, "done");
     }
+  }
+
+  private static boolean isInSync(Director director) {
+    Run.pass(BETWEEN_QUESTIONS);
+    return hasPeerInSync(director.send(STATUS_WITHOUT_SERVICES));
+  }
+
+  private static boolean hasPeerInSync(Json status) {
+    return status.get("peers").items().stream()
+        .anyMatch(peer -> peer.get("taking").get("state").text().equals("in_step"));
   }
 
   /** Sends a command to the control socket, which spares the start of a JVM during the traffic. */
   private static void request(Director director, String request, String expectedResult) {
-    Json answer = director.send(request);
+    expect(director, request, director.send(request), expectedResult);
+  }
+
+  private static void expect(
+      Director director, String request, Json answer, String expectedResult) {
     if (!answer.get("result").text().equals(expectedResult)) {
       throw new LabException("%s answered %s with %s".formatted(director, request, answer.text()));
     }
@@ -245,8 +265,7 @@ final class Pair {
       throw new LabException("the daemon has ended: " + director.process().log());
     }
     Json status = director.send(STATUS_WITHOUT_SERVICES);
-    return status.get("peers").items().stream()
-            .anyMatch(peer -> peer.get("taking").get("state").text().equals("in_step"))
+    return hasPeerInSync(status)
         && status.get("vrrp").items().stream()
             .allMatch(instance -> instance.get("state").text().equals(role));
   }

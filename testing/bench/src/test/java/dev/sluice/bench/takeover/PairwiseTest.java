@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** A fixed slice of {@code ./dev bench pairwise}, with real daemons. */
 @Tag("netns")
 @Tag("xdp")
-@Tag("long")
+@Tag("rest")
 class PairwiseTest {
   /** The first series with all services, and the cold start with firewall marks alone. */
   static final Piece SLICE = new Piece(1, 1, 21);
