@@ -35,12 +35,17 @@ final class BootingDirectors {
   /** The same for machines that were switched off; they stay until their server passes a check. */
   private final Map<InetAddress, Long> offAt = new HashMap<>();
 
+  /** When a check of a peer's server last passed. */
+  private final Map<InetAddress, Long> answeredAt = new HashMap<>();
+
   private final Set<InetAddress> booting = new HashSet<>();
 
   /** Takes the state of the peers, and returns whether a server may be used again. */
   boolean onPeers(List<Peer> next) {
     peers = next;
-    silentAt.keySet().retainAll(next.stream().map(Peer::address).toList());
+    List<InetAddress> addresses = next.stream().map(Peer::address).toList();
+    silentAt.keySet().retainAll(addresses);
+    answeredAt.keySet().retainAll(addresses);
     Set<InetAddress> absent =
         next.stream()
             .filter(peer -> peer.absence() != null && !peer.absence().refused())
@@ -63,9 +68,16 @@ final class BootingDirectors {
       return false;
     }
     if (!result.up() && outcome.unanswered()) {
-      silentAt.put(server, result.verifiedNanos());
-      findSwitchedOff();
+      // After a quick boot, another service's check may still time out while the server already
+      // has clients again. Taking the server out then would reset their connections.
+      if (result.verifiedNanos() >= answeredAt.getOrDefault(server, CheckResult.NEVER)) {
+        silentAt.put(server, result.verifiedNanos());
+        findSwitchedOff();
+      }
       return false;
+    }
+    if (result.up() && result.failures() == 0 && !outcome.unanswered()) {
+      answeredAt.put(server, result.atNanos());
     }
     silentAt.remove(server);
     Long off = result.up() ? offAt.remove(server) : null;

@@ -114,6 +114,19 @@ class LocalServersTest {
   }
 
   @Test
+  void aTimeoutFromBeforeTheMachineReturnedDoesNotTakeItsServerOutAgain() {
+    configure(PAIR + service());
+    director.hear(absentPeer("it does not answer at TCP port 8849"));
+    director.pass(6_000);
+    director.check(true, TWO);
+    director.pass(700);
+    director.timeOut(TWO, Duration.ofSeconds(2));
+    director.pass(2_000);
+    director.check(true, TWO);
+    assertThat(withClients()).containsExactlyInAnyOrder(ONE, TWO);
+  }
+
+  @Test
   void aMachineWhoseDaemonIsOnlyStoppedGoesOnServing() {
     configure(PAIR + service());
     director.hear(absentPeer(STOPPED));

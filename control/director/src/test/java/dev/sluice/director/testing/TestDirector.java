@@ -212,6 +212,11 @@ public final class TestDirector {
 
   /** The checks of this server go down, because it does not answer. */
   public void timeOut(RealKey server) {
+    timeOut(server, Duration.ZERO);
+  }
+
+  /** The same for a try that began this long ago. */
+  public void timeOut(RealKey server, Duration ago) {
     var outcome = new CheckOutcome(false, null, "no connection within 2 s", -1, -1, 0);
     for (CheckTarget t : last(Effect.RunChecks.class).targets()) {
       if (server.equals(new RealKey(t.id().address(), t.id().port()))) {
@@ -228,7 +233,7 @@ public final class TestDirector {
                     0,
                     outcome,
                     nanos,
-                    nanos)));
+                    nanos - ago.toNanos())));
       }
     }
   }
