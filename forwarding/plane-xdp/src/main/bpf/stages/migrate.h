@@ -153,10 +153,13 @@ static __always_inline int is_handshake(const struct migrated_conn *h)
  * How much newer than its connection's end a copy may look. Earlier releases do not date their copies, so the time in
  * the link's queue makes those younger. In a handover, peers send our own handshakes of the last 4 s back, behind their
  * whole table. At other times, the copy of an established connection has to be older than the end to be ignored, and
- * an undated one older by the whole slack.
+ * an undated one older by the whole slack. A young entry has the time of its handshake, so a dated copy of it that is
+ * clearly later than the end belongs to the client's next connection.
  */
 static __always_inline __s32 lag_of(const struct migrated_conn *h)
 {
+	if (config.knobs & KNOB_AWAITING && h->kind == MIGRATED_FOREIGN && is_young(h->state))
+		return config.settle / 5;
 	if (config.knobs & KNOB_AWAITING)
 		return config.settle * (h->kind == MIGRATED_RECORDED ? 10 : 1);
 	if (h->kind == MIGRATED_UNDATED)

@@ -1143,6 +1143,28 @@ class RecordsTest {
     });
   }
 
+  /** The client uses its port again just before the VIP moves. */
+  @Test
+  void theCopyOfTheNextConnectionReplacesARecentEndInAHandover() {
+    run(r -> {
+      List<Real> one = List.of(server(11, ForwardingMethod.NAT, ClientAddress.HIDDEN));
+      r.apply(table("rr", Persistence.NONE, Features.NONE, one));
+      Segment first = open(r, r.master, 1).syn();
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+      close(r, r.master, first, 501);
+      copyTable(r);
+      r.master.plane.setClock(1000.4);
+      r.backup.plane.setClock(1000.4);
+      Opened _ = open(r, r.master, 1);
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+      r.backup.plane.awaitConnections(true);
+
+      copyTable(r);
+
+      assertThat(states(r.backup)).containsExactly("ESTABLISHED");
+    });
+  }
+
   private static List<SharedConnection> older(List<SharedConnection> copies, int hundredths) {
     return copies.stream().map(copy -> copy.older(hundredths)).toList();
   }
