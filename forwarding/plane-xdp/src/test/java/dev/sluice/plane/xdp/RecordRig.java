@@ -118,6 +118,13 @@ final class RecordRig implements AutoCloseable {
         family.clients + client, 4000, family.vip, 80, first, acknowledges, flags, NONE, data);
   }
 
+  /** A segment without data from this port of a client. */
+  Segment requestFrom(int client, int port, int flags) {
+    long first = flags == Frame.SYN ? 100 : 101;
+    return new Segment(
+        family.clients + client, port, family.vip, 80, first, 501, flags, NONE, NONE);
+  }
+
   byte[] frame(Segment segment) {
     byte[] ip = segment.packet();
     short type = (short) (family == Family.IPV6 ? 0x86dd : 0x0800);

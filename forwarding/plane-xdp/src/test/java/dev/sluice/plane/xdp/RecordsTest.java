@@ -41,6 +41,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -976,6 +977,39 @@ class RecordsTest {
       var _ = r.backup.plane.connectionStore().enter(store.changed(first, 0).connections());
 
       assertThat(states(r.backup)).containsExactly("FIN_WAIT");
+    });
+  }
+
+  /** Short connections take the places of expired entries while a peer reads the whole table. */
+  @Test
+  void aConnectionThatNoScanHasSeenDoesNotStayEstablishedAtThePeer() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.DR));
+      r.master.plane.record(new Recording(true, List.of(), List.of()));
+      ConnectionStore store = r.master.plane.connectionStore();
+      int clients = 200;
+      IntConsumer open =
+          port -> {
+            for (int client = 1; client <= clients; client++) {
+              byte[] _ = r.forward(r.master, r.requestFrom(client, port, SYN));
+              byte[] _ = r.forward(r.master, r.requestFrom(client, port, ACK));
+            }
+          };
+      open.accept(4000);
+      long first = store.look();
+      r.master.forgetConnections();
+
+      open.accept(4001);
+      var _ = r.backup.plane.connectionStore().enter(store.changed(0, 0).connections());
+      for (int client = 1; client <= clients; client++) {
+        byte[] _ = r.forward(r.master, r.requestFrom(client, 4001, Frame.RST));
+      }
+      long _ = store.look();
+      var _ = r.backup.plane.connectionStore().enter(store.changed(first, 0).connections());
+
+      assertThat(r.backup.plane.connections(1000))
+          .extracting(Plane.Connection::state)
+          .doesNotContain("ESTABLISHED");
     });
   }
 

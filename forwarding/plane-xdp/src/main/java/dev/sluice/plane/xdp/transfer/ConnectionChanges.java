@@ -407,6 +407,15 @@ final class ConnectionChanges {
     return after == 0 ? at != 0 : at > after;
   }
 
+  /**
+   * Whether the way's mark belongs to this entry, and not to an earlier one. An entry that no scan
+   * has seen must not be sent: if it ended before the next scan, its end would seem to concern
+   * nobody.
+   */
+  boolean isMarked(long way, long key, int meta) {
+    return (((int) marks.get((int) way) ^ said(key, meta)) & ~VERSION_BITS) == 0;
+  }
+
   /** Frees the marks. An outgrown plane would otherwise keep them until a full collection. */
   void close() {
     arena.close();

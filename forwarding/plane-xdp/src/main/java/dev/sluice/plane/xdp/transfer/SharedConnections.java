@@ -459,7 +459,7 @@ public final class SharedConnections implements ConnectionStore {
       ConnectionState state = ConnectionState.of(meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK);
       int real = meta & Layout.REAL_MASK;
       Server server = server(names, (int) (key >>> Layout.SERVICE_SHIFT), real);
-      if (server == null || !marks.reports(state)) {
+      if (server == null || !marks.reports(state) || !marks.isMarked(way, key, meta)) {
         return;
       }
       long postponed = ports.postponed();
