@@ -6,8 +6,8 @@ import java.util.List;
  * The exit status that {@code keepalived -t} would give, and whether its daemon would start. The
  * two are independent: a plain warning and a configuration that cannot run both give 5.
  *
- * @param exitStatus 0 clean, 2 a keyword lacks its parameter, 4 file or interface not found, 5
- *     anything else, 6 scripts without script security, or no configuration at all
+ * @param exitStatus 0 if the file is valid, 2 if a keyword lacks its parameter, 6 if the file is
+ *     missing or if scripts lack script security, and 5 for any other error
  */
 public record LoadVerdict(int exitStatus, boolean startable) {
 

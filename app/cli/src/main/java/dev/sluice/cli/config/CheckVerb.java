@@ -37,10 +37,9 @@ public final class CheckVerb implements Verb {
             "Checks a configuration file as the daemon would read it, and reports each"
                 + " problem with its position and a fix.")
         .footer(
-            "The exit status is the same as that of 'keepalived -t': 0 if the file is"
-                + " valid, 2 if a keyword lacks its parameter, 4 if a file or an interface is"
-                + " missing, 5 for any other error, and 6 for scripts without script security or"
-                + " if there is no configuration at all.");
+            "The exit status follows 'keepalived -t': 0 if the file is valid, 2 if a keyword"
+                + " lacks its parameter, 6 if the file is missing or if scripts lack script"
+                + " security, and 5 for any other error, such as a missing interface.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
