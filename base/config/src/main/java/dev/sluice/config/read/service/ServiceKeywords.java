@@ -50,7 +50,9 @@ final class ServiceKeywords {
                   Map.of("TCP", Protocol.TCP, "UDP", Protocol.UDP, "SCTP", Protocol.SCTP)))
           .byDefault(Protocol.UDP)
           .fromOutside()
-          .meaning("The transport protocol.");
+          .meaning(
+              "The transport protocol. With a cluster block, the default is TCP, unless the service"
+                  + " has ops or persistence_engine.");
 
   static final Setting<Integer> IP_FAMILY =
       SELECTION
