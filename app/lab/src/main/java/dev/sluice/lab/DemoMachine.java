@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Describes the machine that a demo runs on, without anything that identifies the machine. */
 final class DemoMachine {
@@ -77,6 +78,15 @@ final class DemoMachine {
   String kernel() {
     String release = read("proc/sys/kernel/osrelease");
     return release.isEmpty() ? UNKNOWN : withoutIdentifiers(release);
+  }
+
+  /** Returns the load average of the last minute, or null if the kernel does not report it. */
+  @Nullable Double loadAverage() {
+    try {
+      return Double.valueOf(read("proc/loadavg").split(" ", 2)[0]);
+    } catch (NumberFormatException _) {
+      return null;
+    }
   }
 
   /** Returns enforcing, permissive or disabled. */

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -281,6 +282,20 @@ final class DemoOutput {
       throw new LabException(requests(samples) + " (" + Probe.countByCause(failures) + ")");
     }
     return requests(samples);
+  }
+
+  /**
+   * Describes the requests of a step that tolerates some failures. These still count as failed, as
+   * they do in the report, and the text ends with their reason. Any other failure fails the step.
+   */
+  static String noneFailedExcept(
+      List<Probe.Sample> samples, Predicate<Probe.Sample> tolerated, String reason) {
+    long failed = Probe.summary(samples).failed();
+    if (failed == 0 || samples.stream().anyMatch(one -> !one.ok() && !tolerated.test(one))) {
+      return noneFailed(samples);
+    }
+    return "%s (%s the failed %s)"
+        .formatted(requests(samples), reason, failed == 1 ? "request" : "requests");
   }
 
   /** {@code 0 of 244 requests failed, 14 were delayed by up to 1.0 s}. */

@@ -35,6 +35,7 @@ record DemoReport(
     json.put("kernel", machine.kernel());
     json.put("architecture", System.getProperty("os.arch"));
     json.put("cpus", Runtime.getRuntime().availableProcessors());
+    json.put("load_average", machine.loadAverage());
     json.put("selinux", machine.selinux());
     json.put("plane", plane);
     json.put("plane_reason", planeReason == null ? null : machine.redact(planeReason));

@@ -266,22 +266,16 @@ final class DirectorsDemo {
     long out = System.nanoTime();
     probe.awaitAnswers(100, DEADLINE);
     Probe.Summary after = probe.summary(out + Duration.ofMillis(200).toNanos());
-    List<Probe.Sample> outcomes = new ArrayList<>(output.outcomes());
+    List<Probe.Sample> outcomes = output.outcomes();
     // No load balancer can save a request that the server had accepted.
-    long inside = outcomes.stream().filter(one -> one.diedWithServer(start, dead)).count();
-    outcomes.removeIf(one -> one.diedWithServer(start, dead));
-    String requests = DemoOutput.noneFailed(outcomes);
+    String requests =
+        DemoOutput.noneFailedExcept(
+            outcomes, one -> one.diedWithServer(start, dead), "web02 had already accepted");
     demand(
         !after.perServer().containsKey("web02"),
         () -> "web02 answered although it is dead: %s".formatted(after.perServer()));
-    return "down after %s; %s%s; answers since then: %s"
-        .formatted(
-            DemoOutput.seconds(took),
-            requests,
-            inside == 0
-                ? ""
-                : ", and web02 had already accepted %d more, which died with it".formatted(inside),
-            DemoNetwork.shares(after));
+    return "down after %s; %s; answers since then: %s"
+        .formatted(DemoOutput.seconds(took), requests, DemoNetwork.shares(after));
   }
 
   private String webReturns(Probe probe) {

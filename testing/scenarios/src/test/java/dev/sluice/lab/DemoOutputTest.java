@@ -37,6 +37,15 @@ class DemoOutputTest {
   }
 
   @Test
+  void aToleratedFailureStillCountsAsFailed() {
+    var samples = List.of(answered(3), failed(0, "reset"));
+    assertThat(DemoOutput.noneFailedExcept(samples, _ -> true, "web02 had already accepted"))
+        .isEqualTo("1 of 2 requests failed (web02 had already accepted the failed request)");
+    assertThatThrownBy(() -> DemoOutput.noneFailedExcept(samples, _ -> false, "unused"))
+        .hasMessage("1 of 2 requests failed (1 x reset)");
+  }
+
+  @Test
   void failedRequestsAreCountedByCause() {
     List<Probe.Sample> samples = new ArrayList<>(nCopies(500, failed(0, "timeout")));
     samples.add(failed(0, "reset"));
@@ -70,6 +79,7 @@ class DemoOutputTest {
     write(root, "proc/sys/kernel/hostname", "lb7.corp.example");
     write(root, "proc/sys/kernel/osrelease", "5.15.0-205.149.5.1-LB7-10.9.8.7");
     write(root, "sys/fs/selinux/enforce", "1");
+    write(root, "proc/loadavg", "6.09 6.49 8.22 7/412 3828");
     String error =
         "/home/alice/sluice ended: lb7.corp.example (lb7) at 10.9.8.6:80, [2001:db8::7], 52:54:00:ab:cd:ef";
     var step = new DemoOutput.Step(1, "Election", false, 10, 3, error, null);
@@ -81,6 +91,7 @@ class DemoOutputTest {
         .contains(
             "\"distribution\":\"rhel 9.4\"",
             "\"kernel\":\"5.15.0-205.149.5.1-[host]-[host]\"",
+            "\"load_average\":6.09,",
             "\"selinux\":\"enforcing\"",
             "\"requests\":10,\"failed_requests\":3",
             "\"cannot_pass\":null",
