@@ -531,9 +531,9 @@
                         <file>${project.build.directory}/scenarios-cannot-run</file>
                       </files>
                       <message>The scenario tests start sluice, so they need root and an up-to-date build behind ./sluice.
-To run them:        ./dev test
+To run them:        ./dev test, or as root: ./dev build &amp;&amp; mvn verify
 To leave them out:  mvn verify -Dsluice.scenarios=skip
-CONTRIBUTING.md has the details.</message>
+CONTRIBUTING.md has the details. The file below only records this result; you do not need to delete it.</message>
                     </requireFilesDontExist>
                   </rules>
                 </configuration>

@@ -78,3 +78,4 @@ jobs:
             .build/*.log
             .build/demo.json
             .build/dist/*.deb
+            */*/target/surefire-reports/
