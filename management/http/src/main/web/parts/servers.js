@@ -48,9 +48,9 @@ export function ServerTable({ name, alone = false }) {
           <th scope="col" class="number">Weight</th>
           <th scope="col" class="number" title="Open connections on this director">Connections</th>
           <th scope="col" class="number">New connections/s</th>
-          <th scope="col" class="number wide">Packets/s</th>
-          <th scope="col" class="number wide">Failed checks</th>
-          <th scope="col" class="number wide">Downtime</th>
+          <th scope="col" class="number">Packets/s</th>
+          <th scope="col" class="number">Failed checks</th>
+          <th scope="col" class="number">Downtime</th>
           ${mayChange.value && html`<th scope="col"><span class="visually-hidden">Actions</span></th>`}
         </tr>
       </thead>
@@ -134,9 +134,9 @@ function Server({ service, real, rate: speed, override }) {
       ${short(real.active)}
     </td>
     <td data-head="New connections/s" class="number">${short(speed?.connections)}</td>
-    <td data-head="Packets/s" class="number wide">${short(speed?.packets)}</td>
-    <td data-head="Failed checks" class="number wide" title=${`${whole(failed)} of ${whole(runs)} checks failed`}>${runs ? short(failed) : "–"}</td>
-    <td data-head="Downtime" class="number wide">${downtime ? lasting(downtime) : "–"}</td>
+    <td data-head="Packets/s" class="number">${short(speed?.packets)}</td>
+    <td data-head="Failed checks" class="number" title=${`${whole(failed)} of ${whole(runs)} checks failed`}>${runs ? short(failed) : "–"}</td>
+    <td data-head="Downtime" class="number">${downtime ? lasting(downtime) : "–"}</td>
     ${mayChange.value && html`<td class="actions"><${Actions} service=${service} real=${real} /></td>`}
   </tr>`;
 }
