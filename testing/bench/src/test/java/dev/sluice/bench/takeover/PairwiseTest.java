@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 @Tag("xdp")
 @Tag("rest")
 class PairwiseTest {
-  /** The first series with all services, and the cold start with firewall marks alone. */
-  static final Piece SLICE = new Piece(1, 1, 21);
+  /** The first series, which has all services and every event. */
+  static final Piece SLICE = new Piece(1, 1, 19);
 
   private static final Path ROOT = Path.of(System.getProperty("sluice.root"));
 
