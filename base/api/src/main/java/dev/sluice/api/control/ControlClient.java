@@ -294,13 +294,26 @@ public final class ControlClient {
           + ": run as root or as a member of the group that owns the socket";
     }
     if (absent(runtime, e)) {
-      boolean installed = isService(runtime);
       return "no daemon answers at "
           + path
-          + (installed
-              ? ": 'systemctl status sluice' says why, 'systemctl start sluice' starts it"
-              : ": start one with 'sluice run -f FILE', or name another with --runtime-dir DIR");
+          + ": "
+          + howToStart(isService(runtime), runtime.asked());
     }
     return "cannot talk to the daemon at " + path + ": " + text;
+  }
+
+  /**
+   * Advice for a missing daemon. A unit may be installed at another path than the package's, so
+   * systemd comes first unless the user has named a runtime directory, which the unit does not use.
+   */
+  static String howToStart(boolean packagedService, boolean namedDirectory) {
+    if (packagedService) {
+      return "'systemctl status sluice' says why, 'systemctl start sluice' starts it";
+    }
+    return "start one "
+        + (namedDirectory
+            ? ""
+            : "with 'systemctl start sluice' if sluice is installed as a service, otherwise ")
+        + "with 'sluice run -f FILE' (in the foreground), or name another with --runtime-dir DIR";
   }
 }

@@ -4,6 +4,7 @@ import dev.sluice.api.override.DrainedMachine;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.linux.Addresses;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -29,7 +30,10 @@ public final class ServerTrouble {
     var subject = new Subject(Subject.Kind.SERVICE, id, s.name());
     return summary.isEmpty()
         ? List.of()
-        : List.of(code(s).of(subject, summary, remedy(id, s)).criticalIf(failsClients(s)));
+        : List.of(
+            code(s)
+                .of(subject, summary, remedy(id, s) + weightRemedy(id, s))
+                .criticalIf(failsClients(s)));
   }
 
   /** What is wrong with a service; empty: nothing. */
@@ -88,7 +92,7 @@ public final class ServerTrouble {
         return r.check().remedy();
       }
     }
-    String typed = id.contains(" ") ? '"' + id + '"' : id;
+    String typed = typed(id);
     if (s.state().lacksQuorum() && s.reals().stream().anyMatch(ServerTrouble::isDrained)) {
       // A machine whose server passes its checks helps soonest.
       return s.reals().stream()
@@ -104,6 +108,32 @@ public final class ServerTrouble {
     return s.reals().stream().anyMatch(r -> r.state() == ServerCondition.DOWN)
         ? "start or repair the servers; 'sluice why service " + typed + "' shows their checks"
         : "add servers, or raise their weights; see 'sluice why service " + typed + "'";
+  }
+
+  private static String typed(String id) {
+    return id.contains(" ") ? '"' + id + '"' : id;
+  }
+
+  /** A further remedy for weight 0, which neither an undrain nor a repair changes. */
+  private static String weightRemedy(String id, StatusReport.Service s) {
+    List<StatusReport.Real> idle = missingForWeightZero(s);
+    if (idle.isEmpty()) {
+      return "";
+    }
+    StatusReport.Real r = idle.getFirst();
+    String server = r.port() == 0 ? r.address() : Addresses.endpoint(r.address(), r.port());
+    return r.weightSource() == null
+        ? "; or give " + server + " a weight above 0"
+        : "; or restore the file's settings with 'sluice reset server %s --service %s'"
+            .formatted(server, typed(id));
+  }
+
+  /** The servers that a service without its quorum could use if their weight were not 0. */
+  private static List<StatusReport.Real> missingForWeightZero(StatusReport.Service s) {
+    return s.reals().stream()
+        .filter(r -> s.state().lacksQuorum() && r.configuredWeight() == 0)
+        .filter(r -> r.state() != ServerCondition.DOWN && !isDrained(r))
+        .toList();
   }
 
   /** The servers of a service that are down, and why; empty: all are up. */
@@ -129,6 +159,10 @@ public final class ServerTrouble {
     long drained = s.reals().stream().filter(ServerTrouble::isDrained).count();
     if (drained > 0 && s.state().lacksQuorum()) {
       parts.add("drained by an operator: " + drained + " of " + s.reals().size());
+    }
+    int idle = missingForWeightZero(s).size();
+    if (idle > 0) {
+      parts.add("set to weight 0: " + idle + " of " + s.reals().size());
     }
     fallback(s).ifPresent(parts::add);
     return String.join("; ", parts);

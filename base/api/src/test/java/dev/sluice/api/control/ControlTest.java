@@ -67,6 +67,15 @@ class ControlTest {
   }
 
   @Test
+  void systemdIsAdvisedBeforeADaemonInTheForeground() {
+    assertThat(ControlClient.howToStart(false, false))
+        .startsWith("start one with 'systemctl start sluice'")
+        .contains("'sluice run -f FILE' (in the foreground)");
+    assertThat(ControlClient.howToStart(true, false)).doesNotContain("sluice run");
+    assertThat(ControlClient.howToStart(false, true)).doesNotContain("systemctl");
+  }
+
+  @Test
   void aStaleSocketIsReplacedAndALivingOneIsNot() throws Exception {
     Files.createDirectories(runtime.directory());
     Files.createFile(runtime.controlSocket());

@@ -2,6 +2,7 @@ package dev.sluice.api.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.Api;
 import dev.sluice.api.OpenEnum;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
@@ -99,5 +100,32 @@ class ServerTroubleTest {
   @Test
   void aDrainIsNoTroubleByItself() {
     assertThat(of("up", real(1, "up"), real(2, "draining"))).isEmpty();
+  }
+
+  private static StatusReport.Real withWeightZero(String source) {
+    return Api.from(
+        StatusReport.Real.class,
+        """
+        {"address": "10.0.0.1", "port": 80, "state": "up", "checks": [], "weight_source": %s}
+        """
+            .formatted(source));
+  }
+
+  @Test
+  void aWeightOfZeroIsNamedBesideADrain() {
+    var overridden = withWeightZero("\"an operator's override of weight 1\"");
+    assertThat(of("down", overridden, real(2, "maintenance")))
+        .containsExactly(
+            "192.0.2.10:80/tcp is down: drained by an operator: 1 of 2; set to weight 0: 1 of 2; remedy: sluice undrain service 192.0.2.10:80/tcp; or restore the file's settings with 'sluice reset server 10.0.0.1:80 --service 192.0.2.10:80/tcp'");
+    assertThat(of("up", overridden, real(2, "up"))).isEmpty();
+  }
+
+  @Test
+  void aWeightOfZeroInTheFileNeedsNoReset() {
+    assertThat(of("down", withWeightZero("null")))
+        .singleElement()
+        .asString()
+        .contains("set to weight 0: 1 of 1", "give 10.0.0.1:80 a weight above 0")
+        .doesNotContain("reset");
   }
 }
