@@ -1,6 +1,7 @@
 package dev.sluice.director.drain;
 
 import dev.sluice.api.override.ServiceChange;
+import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.override.ServerSelection;
 import dev.sluice.director.plan.NameLookup;
@@ -48,7 +49,10 @@ public record LastServers(@Nullable String refusal, @Nullable String warning) {
     var warnings = new ArrayList<String>();
     for (ServiceChange change : changes) {
       if (change.operation() == ServiceChange.Operation.UNDRAIN) {
-        selfDrained(ServerSelection.of(plan.pools(), change.service(), change.real()), pools)
+        List<ServerUse.ServerId> servers =
+            ServerSelection.of(plan.pools(), change.service(), change.real());
+        withWeightZero(servers, plan).ifPresent(warnings::add);
+        selfDrained(servers, pools)
             .ifPresent(server ->
                 warnings.add(
                     "warning: %s has drained itself (by its agent or weight header), and undrain does not override that; see 'sluice why real %s'"
@@ -94,6 +98,25 @@ public record LastServers(@Nullable String refusal, @Nullable String warning) {
             ? null
             : String.join("\n", warnings.subList(0, Math.min(NAMED, warnings.size())))
                 + (more > 0 ? "\nwarning: the same is true of " + more + " more services" : ""));
+  }
+
+  /** A warning about the first of these servers that an operator has set to weight 0. */
+  private static Optional<String> withWeightZero(
+      List<ServerUse.ServerId> servers, ServicePlan plan) {
+    Set<ServerUse.ServerId> selected = new HashSet<>(servers);
+    for (var service : servers.stream().map(ServerUse.ServerId::service).distinct().toList()) {
+      for (RealServer real : Objects.requireNonNull(plan.pools().get(service)).realServers()) {
+        var key = new RealKey(real.address(), real.port());
+        if (real.weight() == 0
+            && Objects.requireNonNullElse(real.replacedWeight(), 0) > 0
+            && selected.contains(new ServerUse.ServerId(service, key))) {
+          return Optional.of(
+              "warning: %s was set to weight 0, so it gets no new connections, and undrain does not change that; 'sluice reset server %s' restores the file's settings"
+                  .formatted(key, key));
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   /** The first of these servers that has drained itself. */

@@ -75,7 +75,9 @@ sealed interface SuccessorChoice {
 
     private static String silence(Peer peer) {
       return switch (peer.taking().stage()) {
-        case APART -> "does not answer: " + peer.taking().reason();
+        case APART ->
+            // The reason may begin with the same words, which are then not repeated.
+            ("does not answer: " + peer.taking().reason()).replace(": it does not answer", "");
         case SNAPSHOT -> "has only just connected";
         case IN_STEP -> "does not report its VRRP state: upgrade its sluice, or use --force";
       };

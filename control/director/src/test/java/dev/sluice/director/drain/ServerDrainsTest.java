@@ -2,6 +2,7 @@ package dev.sluice.director.drain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.Api;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.override.ServiceChange;
@@ -327,5 +328,22 @@ class ServerDrainsTest {
     assertThat(left(director, first.keeping(1)).refusal()).isNotNull();
     TestDirector strict = master(Blocks.service("192.0.2.10", "quorum 2", Blocks.ONE, Blocks.TWO));
     assertThat(left(strict, first).warning()).contains("below its quorum of 2");
+  }
+
+  @Test
+  void undrainSaysThatAWeightOfZeroNeedsAReset() {
+    TestDirector director = master(FILE);
+    ServiceChange undrain = of(ServiceChange.Operation.UNDRAIN);
+    change(
+        director,
+        Api.from(
+            ServiceChange.class, "{\"operation\":\"set\",\"real\":\"192.0.2.21\",\"weight\":0}"));
+    assertThat(left(director, undrain).warning())
+        .contains("was set to weight 0", "'sluice reset server 192.0.2.21:80'");
+    ServiceChange other = ServiceChange.of(ServiceChange.Operation.UNDRAIN, null, "192.0.2.22");
+    assertThat(left(director, other).warning()).isNull();
+
+    change(director, ServiceChange.of(ServiceChange.Operation.RESET, null, "192.0.2.21:80"));
+    assertThat(left(director, undrain).warning()).isNull();
   }
 }

@@ -30,7 +30,8 @@ class SuccessorChoiceTest {
   }
 
   private static Peer peer(int number, Stage stage, @Nullable DirectorSummary summary) {
-    Way way = new Way(stage, stage == Stage.APART ? "it does not answer" : "", 0, null);
+    Way way =
+        new Way(stage, stage == Stage.APART ? "it does not answer at TCP port 8849" : "", 0, null);
     return new Peer(InetAddress.ofLiteral("192.0.2." + number), true, way, way, 0, 0, summary);
   }
 
@@ -69,7 +70,7 @@ class SuccessorChoiceTest {
     refused(choose(null), "no other director is known here");
     refused(choose(null, peer(2, State.FAULT, 100, Stage.IN_STEP)), "is in FAULT");
     refused(choose(null, peer(2, State.MASTER, 100, Stage.IN_STEP)), "is MASTER, too");
-    refused(choose(null, peer(2, Stage.APART, null)), "192.0.2.2 does not answer: it does not");
+    refused(choose(null, peer(2, Stage.APART, null)), "192.0.2.2 does not answer at TCP port 8849");
     refused(choose(null, peer(2, Stage.IN_STEP, null)), "upgrade its sluice, or use --force");
     var other = new Router(52, State.BACKUP, 100, List.of(VIP));
     refused(
