@@ -118,7 +118,9 @@ final class PeerStates {
     boolean alone =
         peers.stream().allMatch(this::isDown)
             || (election.contains(peer) && view.instances().stream().anyMatch(this::lacksBackup));
-    return name + " does not answer on the sync port" + (alone ? ": there is no known backup" : "");
+    return name
+        + " does not answer on the sync port"
+        + (alone ? ": there is no known backup that could take over from this director" : "");
   }
 
   private boolean lacksBackup(Instance instance) {

@@ -75,7 +75,7 @@ class PeerReportsTest {
     pair.a.hear(TestDirector.peer(SyncSnapshot.Stage.APART, null));
     var life = raised(ProblemCode.PEER_DOWN, this::problems);
     assertThat(life.problem().summary())
-        .contains("does not answer on the sync port")
+        .contains("does not answer on the sync port", "backup that could take over")
         .doesNotContain("down");
     assertThat(state().sync()).isEqualTo(SyncState.DOWN);
     hear();
