@@ -36,6 +36,9 @@ public record LoadResult(
   /** The code of the warning that an {@code api} block listens on another director's address. */
   public static final String LISTENS_ELSEWHERE = "listens-elsewhere";
 
+  /** The code of an {@code api} block without a {@code listen} line. */
+  public static final String NO_LISTEN = "no-listen";
+
   /** The code of the warning that the key of connection sync is missing. */
   public static final String NO_SYNC_KEY = "no-sync-key";
 

@@ -32,7 +32,13 @@ final class CommonMistakesTest {
     "max_new_connections 10 000, extra-words, ERROR, max_new_connections 10000",
     "max_new_connections 50 %, extra-words, ERROR, max_new_connections",
     "max_new_connections 10.000, not-a-number, ERROR, write 10000 or 10",
-    "slow_start 30 s, extra-words, WARNING, slow_start",
+    "slow_start 30 s, extra-words, WARNING, write: slow_start 30",
+    "slow_start 5 min, extra-words, WARNING, 'means 5 s; for 5 min, write: slow_start 300'",
+    "slow_start 500 ms, extra-words, WARNING, write: slow_start 0.5",
+    "slow_start 2 h, extra-words, WARNING, means 2 s; the syntax is: slow_start 0..",
+    "max_new_connections 10 k, extra-words, WARNING, 'means 10; for 10 k, write: max_new_connections 10000'",
+    "max_new_connections 10 m, extra-words, WARNING, means 10; the syntax is",
+    "server 192.0.2.22 80 { }, unknown-keyword, ERROR, real_server",
     "persistence_timeout 1 800, extra-words, WARNING, persistence_timeout",
     "maxconn 100, unknown-keyword, ERROR, uthreshold",
     "connection_log /dev/stdout, connection-log, WARNING, /var/log"
@@ -74,7 +80,9 @@ final class CommonMistakesTest {
     assertThat(check("lb1", common, LoadResult.LISTENS_ELSEWHERE)).isEmpty();
     assertThat(check("lb2", common, LoadResult.LISTENS_ELSEWHERE))
         .singleElement()
-        .satisfies(d -> assertThat(d.remedy()).endsWith("@lb1 listen 192.0.2.11:9180"));
+        .satisfies(d ->
+            assertThat(d.remedy())
+                .endsWith("'@lb1 listen 192.0.2.11:9180', '@lb2 listen 192.0.2.12:9180'"));
     assertThat(check("lb2", common.replace("listen", "@lb1 listen"), LoadResult.LISTENS_ELSEWHERE))
         .isEmpty();
   }

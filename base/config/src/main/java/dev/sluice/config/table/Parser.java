@@ -358,7 +358,8 @@ public final class Parser {
             "the line applies without that word",
             type.escaped()
                 ? row.name() + " \"" + String.join(" ", texts(words.subList(1, words.size()))) + '"'
-                : type.syntax().isEmpty() ? "" : row.name() + " " + type.syntax());
+                : UnitAdvice.of(row.name(), type.syntax(), texts(words), value)
+                    .orElse(type.syntax().isEmpty() ? "" : row.name() + " " + type.syntax()));
       }
     }
   }

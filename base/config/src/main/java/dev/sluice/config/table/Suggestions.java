@@ -37,6 +37,7 @@ final class Suggestions {
           Set.of("notify_master", "master_script", "on_master"),
           Set.of("notify_backup", "backup_script", "on_backup"),
           Set.of("uthreshold", "maxconn", "max_conns", "max_connections"),
+          Set.of("real_server", "server"),
           Set.of("inhibit_on_failure", "inhibit"),
           Set.of("track_file", "vrrp_track_file"),
           Set.of("garp_master_delay", "vrrp_garp_master_delay"),

@@ -13,6 +13,7 @@ import dev.sluice.linux.Addresses;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** A block {@code api} while it is read, and its table. */
@@ -95,7 +96,7 @@ public final class ApiBuilder extends BlockValues {
           .diagnostics()
           .lint(
               at,
-              "no-listen",
+              LoadResult.NO_LISTEN,
               "api" + context.hasNo(this, "listen"),
               "no HTTP is served",
               "listen 127.0.0.1:9180");
@@ -159,13 +160,17 @@ public final class ApiBuilder extends BlockValues {
                       + ", not of "
                       + self.name(),
                   self.name() + " cannot listen there",
-                  "write one line for each director, such as: @"
-                      + owner.name()
-                      + " listen "
-                      + endpoint);
+                  "write one line for each director: "
+                      + linesForAll(cluster, line.endpoint().port()));
         }
       }
     }
+  }
+
+  private static String linesForAll(Cluster cluster, int port) {
+    return cluster.directors().stream()
+        .map(d -> "'@" + d.name() + " listen " + Addresses.endpoint(d.address(), port) + "'")
+        .collect(Collectors.joining(", "));
   }
 
   private void judgeFiles(Context context) {
