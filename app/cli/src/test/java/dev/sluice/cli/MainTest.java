@@ -95,6 +95,25 @@ class MainTest {
   }
 
   @Test
+  void helpForAKindOfObjectListsItsCommands() {
+    for (String kind : List.of("server", "real")) {
+      CommandLine help = CommandLine.run("help", kind);
+      assertThat(help.exitCode()).isZero();
+      assertThat(help.out())
+          .contains("sluice drain " + kind, "sluice set " + kind, "sluice why " + kind)
+          .contains("sluice get " + kind + "s")
+          .doesNotContain("sluice status");
+    }
+  }
+
+  @Test
+  void getAnswersTheSingularWithThePlural() {
+    for (String kind : List.of("server", "real")) {
+      assertThat(CommandLine.run("get", kind).err()).contains("did you mean '" + kind + "s'?");
+    }
+  }
+
+  @Test
   void everyVerbHasAPage() {
     for (String name : Verbs.names()) {
       CommandLine help = CommandLine.run("help", name);
@@ -302,7 +321,9 @@ class MainTest {
     assertThat(check.exitCode()).isEqualTo(5);
     assertThat(check.out()).contains(file + ":2:3: error:").contains("router_id");
     assertThat(check.err())
-        .isEqualTo(file + ": 1 error; the daemon would start with this file (status 5)\n");
+        .isEqualTo(
+            file
+                + ": 1 error; the check fails (status 5), although the daemon would start with this file\n");
     assertThat(CommandLine.run("-tf", file.toString()).exitCode()).isEqualTo(2);
     assertThat(CommandLine.run("-t", "-f", file.toString()).exitCode()).isEqualTo(5);
     Path log = dir.resolve("log");

@@ -160,13 +160,15 @@ public final class CheckCommand {
         separator = ", ";
       }
     }
-    return text
-        + (result.verdict().startable()
-            ? "; the daemon would start with this file"
-            : "; the daemon would not start with this file")
-        + " (status "
-        + status
-        + ")";
+    if (!result.verdict().startable()) {
+      return text + "; the daemon would not start with this file (status " + status + ")";
+    }
+    return status == 0
+        ? text + "; the daemon would start with this file (status 0)"
+        : text
+            + "; the check fails (status "
+            + status
+            + "), although the daemon would start with this file";
   }
 
   private static String word(Diagnostic.Severity severity) {

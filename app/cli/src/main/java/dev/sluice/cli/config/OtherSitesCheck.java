@@ -5,8 +5,10 @@ import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.LoadVerdict;
+import dev.sluice.config.model.global.ApiSettings;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.daemon.process.RunOptions.PlaneKind;
+import dev.sluice.linux.Addresses;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,7 +22,7 @@ final class OtherSitesCheck {
   private OtherSitesCheck() {}
 
   /**
-   * Adds what only the directors of other sites find, and addresses that a peer cannot listen on.
+   * Adds what only the directors of other sites find, and where a peer cannot or does not listen.
    */
   static LoadResult addTo(LoadResult here, Path file, @Nullable PlaneKind plane) {
     Cluster cluster = here.configuration().cluster();
@@ -30,9 +32,10 @@ final class OtherSitesCheck {
     List<Diagnostic> all = new ArrayList<>(here.diagnostics());
     Set<String> known = new HashSet<>(all.stream().map(OtherSitesCheck::identity).toList());
     LoadVerdict verdict = here.verdict();
+    ApiSettings api = here.configuration().api();
     for (Cluster.Director director : cluster.directors()) {
       boolean sameSite = cluster.election().contains(director);
-      if (!sameSite || (here.configuration().api() != null && !director.equals(cluster.self()))) {
+      if (!sameSite || (api != null && !director.equals(cluster.self()))) {
         LoadResult there =
             CheckCommand.forPlane(
                 ConfigLoader.load(file, ConfigEnvironment.ofDirector(director.name())), plane);
@@ -40,6 +43,10 @@ final class OtherSitesCheck {
           if ((!sameSite || d.code().equals(LoadResult.LISTENS_ELSEWHERE))
               && known.add(identity(d))) {
             all.add(on(director, d));
+          } else if (api != null
+              && d.code().equals(LoadResult.NO_LISTEN)
+              && known.add(identity(d))) {
+            all.add(withoutListener(director, d, api.listeners().getFirst().port()));
           }
         }
         if (!sameSite) {
@@ -56,6 +63,23 @@ final class OtherSitesCheck {
 
   private static String identity(Diagnostic d) {
     return d.position() + " " + d.message();
+  }
+
+  /** Only an info, because the file works, and the peer may be meant to serve no HTTP. */
+  private static Diagnostic withoutListener(Cluster.Director peer, Diagnostic d, int port) {
+    return new Diagnostic(
+        Diagnostic.Severity.INFO,
+        d.code(),
+        d.position(),
+        d.sourceLine(),
+        "on " + peer.name() + ": " + d.message(),
+        d.consequence(),
+        "add a line for it: @"
+            + peer.name()
+            + " listen "
+            + Addresses.endpoint(peer.address(), port),
+        false,
+        d.notes());
   }
 
   private static Diagnostic on(Cluster.Director director, Diagnostic d) {

@@ -73,7 +73,7 @@ final class Interview {
             complete ? "" : "TCP ports",
             "80",
             words -> words.stream().map(word -> number(word, 65535)).distinct().toList());
-    Backend backend = backend(directors);
+    Backend backend = backend(directors, vip.address());
     boolean forwards = !backend.servers().isEmpty();
     for (String option : List.of("--port", "--method")) {
       if (backend.equals(Backend.VIP_ALONE) && line.hasMatchedOption(option)) {
@@ -121,7 +121,7 @@ final class Interview {
     static final Backend VIP_ALONE = new Backend(List.of(), null);
   }
 
-  private Backend backend(List<NewCluster.Director> directors) {
+  private Backend backend(List<NewCluster.Director> directors, InetAddress vip) {
     if (line.hasMatchedOption("--program")) {
       return value("--program", "", "", words -> program(one(words)));
     }
@@ -139,7 +139,8 @@ final class Interview {
                     && words.size() == 1
                     && words.getFirst().matches("[A-Za-z][\\w-]*")
                 ? backendNamed(words.getFirst())
-                : new Backend(words.stream().map(word -> server(word, directors)).toList(), null));
+                : new Backend(
+                    words.stream().map(word -> server(word, directors, vip)).toList(), null));
   }
 
   /** An answer such as web1 is more likely a server's host name than a program. */
@@ -164,8 +165,9 @@ final class Interview {
     return new Backend(List.of(), name);
   }
 
-  private InetAddress server(String word, List<NewCluster.Director> directors) {
+  private InetAddress server(String word, List<NewCluster.Director> directors, InetAddress vip) {
     InetAddress address = literal(word);
+    demand(!address.equals(vip), word + " is the VIP; give the server's own address");
     boolean isDirector = directors.stream().anyMatch(d -> d.address().equals(address));
     return use(address, word, isDirector ? 1 : 0);
   }
@@ -224,6 +226,14 @@ final class Interview {
 
   private NewCluster.Vip vip(String word, List<NewCluster.Director> directors) {
     String[] parts = word.split("/", 2);
+    for (NewCluster.Director director : directors) {
+      demand(
+          !director.address().equals(literal(parts[0])),
+          parts[0]
+              + " is the address of the director "
+              + director.name()
+              + "; the VIP must be an address that no machine has yet");
+    }
     InetAddress address = address(parts[0]);
     int bits = address.getAddress().length * Byte.SIZE;
     return new NewCluster.Vip(

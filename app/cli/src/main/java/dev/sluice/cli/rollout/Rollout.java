@@ -25,6 +25,11 @@ import java.util.stream.Stream;
  * a stored warning.
  */
 final class Rollout {
+  /** A plain rollback goes back one version of the main file, and leaves included files alone. */
+  private static final String UNDO_ONE_EDIT =
+      "if the only edit is the latest change of the main file (not of an included file), 'sluice"
+          + " rollback' on that director undoes it and reloads";
+
   private final Goal goal;
   private final List<Member> members;
   private final SiteMap sites;
@@ -126,14 +131,17 @@ final class Rollout {
    */
   private String remedyForHandEdits() {
     if (goal instanceof Goal.Apply apply && apply.origin().peer() == null) {
-      return "to keep the edits, merge them into "
+      return "to keep the edits: first make the same edits in "
           + goal.name()
-          + " or its includes, copy the result over each edited file, and repeat this command\n"
+          + " or in the files that it includes; then replace each edited file on its director with"
+          + " your version; then repeat this command\n"
           + "to drop the edits, undo them on that director, run 'sluice reload' there, and repeat"
-          + " this command";
+          + " this command\n"
+          + UNDO_ONE_EDIT;
     }
     return "save the edits if you need them; then undo them on that director, run 'sluice reload'"
-        + " there, and repeat this command";
+        + " there, and repeat this command\n"
+        + UNDO_ONE_EDIT;
   }
 
   /** Returns why the change must not be confirmed. */

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -90,9 +91,28 @@ final class HelpVerb implements Verb {
     if (Verbs.entry(name).isPresent()) {
       return HelpPage.of(name);
     }
+    if (KindAlias.resolve(name).matches("reals?")) {
+      return commandsForServers(name.replaceFirst("s$", ""));
+    }
     return name.equals(ProblemDocs.LIST)
         ? ProblemDocs.list()
         : ProblemDocs.entry(ProblemCode.named(name).orElseThrow(() -> unknown(name)));
+  }
+
+  /** Lists the commands whose first argument may be this word for a real server, or its plural. */
+  private static String commandsForServers(String kind) {
+    var text = new StringBuilder("These commands show or change real servers:\n");
+    for (String verb : Verbs.names()) {
+      VerbLine.spec(verb).positionalParameters().stream()
+          .limit(1)
+          .flatMap(argument -> Stream.ofNullable(argument.completionCandidates()))
+          .flatMap(words -> StreamSupport.stream(words.spliterator(), false))
+          .filter(word -> word.equals(kind) || word.equals(kind + "s"))
+          .forEach(word -> text.append(String.join(" ", "  sluice", verb, word)).append('\n'));
+    }
+    return text
+        + "\n'sluice help COMMAND' explains a command. For the configuration file, see\n"
+        + "'sluice check --explain real_server'.\n";
   }
 
   private static CommandException unknown(String name) {

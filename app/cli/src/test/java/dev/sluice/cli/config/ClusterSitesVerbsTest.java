@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.cli.CommandLine;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
+import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -137,6 +138,32 @@ class ClusterSitesVerbsTest {
     assertThat(result.diagnostics())
         .anyMatch(
             d -> d.code().equals(LoadResult.LISTENS_ELSEWHERE) && d.message().startsWith("on n2"));
+  }
+
+  @Test
+  void aPeerWithoutAListenLineIsAnInfo() throws IOException {
+    String file =
+        """
+        cluster {
+          director n1 10.1.0.11
+          director n2 10.1.0.12
+        }
+        api {
+          @n1 listen 10.1.0.11:9180
+          %s
+          plain
+        }
+        """;
+    assertThat(checkOnN1(file.formatted("")).diagnostics())
+        .filteredOn(d -> d.code().equals(LoadResult.NO_LISTEN))
+        .singleElement()
+        .satisfies(d -> {
+          assertThat(d.severity()).isEqualTo(Diagnostic.Severity.INFO);
+          assertThat(d.message()).isEqualTo("on n2: api has no listen");
+          assertThat(d.remedy()).endsWith("@n2 listen 10.1.0.12:9180");
+        });
+    assertThat(checkOnN1(file.formatted("@n2 listen 10.1.0.12:9180")).diagnostics())
+        .noneMatch(d -> d.code().equals(LoadResult.NO_LISTEN));
   }
 
   private LoadResult checkOnN1(String text) throws IOException {

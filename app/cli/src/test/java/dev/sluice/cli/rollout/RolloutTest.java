@@ -314,7 +314,12 @@ class RolloutTest extends RolloutRig {
     }
     Map<String, String> merged = new HashMap<>(B);
     merged.put("", "edit 1, edit 2");
-    assertRefused(merged, "lb1: ", "lb2: ", "copy the result over each edited file");
+    assertRefused(
+        merged,
+        "lb1: ",
+        "lb2: ",
+        "replace each edited file on its director",
+        "'sluice rollback' on that director");
     lb(1).disk.putAll(merged);
     assertRefused(merged, "lb2: ");
     lb(2).disk.putAll(merged);
