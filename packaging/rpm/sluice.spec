@@ -58,7 +58,8 @@ fi
 
 %postun
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
-if [ "$1" = 0 ]; then
+# A daemon from an archive or a checkout uses the same directories. The brackets keep grep from finding itself.
+if [ "$1" = 0 ] && ! grep -qsa 'dev[.]sluice[.]cli/dev[.]sluice[.]cli[.]Main' /proc/[0-9]*/cmdline; then
   # What a killed daemon left in the kernel goes with its pins.
   rm -rf /run/sluice /sys/fs/bpf/sluice
   [ ! -d /var/lib/sluice ] || rmdir --ignore-fail-on-non-empty /var/lib/sluice
