@@ -12,7 +12,8 @@ import org.cyclonedx.parsers.JsonParser;
 
 /**
  * Validates the bill of materials of an unpacked package against the CycloneDX schema, and compares
- * it with the package's files and Java modules in both directions. Run by tools/sbom.
+ * it with the package's files, Java modules and copyright file in both directions. Run by
+ * tools/sbom.
  */
 final class CheckSbom {
   private final List<String> faults = new ArrayList<>();
@@ -44,7 +45,9 @@ final class CheckSbom {
     new JsonParser()
         .validate(sbom.toFile(), Version.VERSION_16)
         .forEach(error -> faults.add("violates the schema: " + error.getMessage()));
-    checkComponents(new ObjectMapper().readTree(sbom.toFile()));
+    JsonNode document = new ObjectMapper().readTree(sbom.toFile());
+    checkComponents(document);
+    checkCopyright(document);
     for (Path file : PackageFiles.binaries(root)) {
       if (!listedFiles.contains(file)) {
         faults.add("the file " + root.relativize(file) + " is not listed");
@@ -57,6 +60,23 @@ final class CheckSbom {
     }
     listedModules.forEach(module -> faults.add("the Java module " + module + " is missing"));
     return faults;
+  }
+
+  private void checkCopyright(JsonNode document) throws IOException {
+    var copyright = new Copyright(runtime);
+    Set<String> unlisted = new TreeSet<>(copyright.jars());
+    for (JsonNode component : document.path("components")) {
+      if (component.path("purl").asText().startsWith("pkg:maven/")) {
+        String jar =
+            component.path("name").asText() + "-" + component.path("version").asText() + ".jar";
+        unlisted.remove(jar);
+        String license = copyright.license(jar);
+        if (!license.equals(component.at("/licenses/0/expression").asText())) {
+          faults.add(jar + " does not have the license " + license + " of the copyright file");
+        }
+      }
+    }
+    unlisted.forEach(jar -> faults.add(jar + " is in the copyright file, but is not listed"));
   }
 
   private void checkComponents(JsonNode parent) throws IOException {

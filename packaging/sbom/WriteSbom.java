@@ -15,7 +15,8 @@ import java.util.TreeMap;
 /**
  * Writes the bill of materials of a package. Run by tools/sbom.
  *
- * <p>The CycloneDX plugin for Maven supplies the jars' coordinates and licenses. The package
+ * <p>The CycloneDX plugin for Maven supplies the jars' coordinates. The licenses come from the
+ * package's copyright file, because Maven's are incomplete or wrong for some jars. The package
  * decides which jars are listed, because jlink and the plugins leave out some of Maven's
  * dependencies. The file has no time stamp and no serial number, so that builds are reproducible.
  */
@@ -28,9 +29,11 @@ final class WriteSbom {
   private final Map<String, ObjectNode> components = new TreeMap<>();
 
   private final Path runtime;
+  private final Copyright copyright;
 
-  private WriteSbom(Path runtime) {
+  private WriteSbom(Path runtime) throws IOException {
     this.runtime = runtime;
+    this.copyright = new Copyright(runtime);
   }
 
   public static void main(String[] arguments) throws IOException {
@@ -43,17 +46,17 @@ final class WriteSbom {
     Set<String> modules = PackageFiles.modules(folder);
     writer.addJars(Path.of(arguments[2]), read(Path.of(arguments[3])), modules);
     writer.addDashboard(read(Path.of(arguments[4])));
-    writer.addJavaRuntime(arguments[6], arguments[7], modules);
-    writer.addLibbpf(arguments[8]);
-    writer.write(header(arguments[5]));
+    writer.addJavaRuntime(arguments[6], arguments[7], arguments[8], modules);
+    writer.addLibbpf(arguments[9]);
+    writer.write(writer.header(arguments[5]));
   }
 
-  private static ObjectNode header(String version) {
+  private ObjectNode header(String version) {
     ObjectNode sbom = JSON.createObjectNode();
     sbom.put("bomFormat", "CycloneDX").put("specVersion", "1.6").put("version", 1);
     ObjectNode product = sbom.putObject("metadata").putObject("component");
     product.put("type", "application").put("name", "sluice").put("version", version);
-    license(product, "Apache-2.0");
+    license(product, "*");
     return sbom;
   }
 
@@ -81,9 +84,7 @@ final class WriteSbom {
           || (group.equals("dev.sluice") && file.equals(name + ".jar"))) {
         ObjectNode component = add("library", name, version, known.path("purl").asText());
         component.put("group", group);
-        if (known.has("licenses")) {
-          component.set("licenses", known.get("licenses"));
-        }
+        license(component, file);
         return component;
       }
     }
@@ -104,15 +105,17 @@ final class WriteSbom {
       String purl = "pkg:npm/" + name.replace("@", "%40") + "@" + version;
       ObjectNode component = locate(add("library", name, version, purl), MODULES);
       component.put("description", "Bundled into the dashboard, in the module dev.sluice.http");
-      license(component, library.path("license").asText());
+      license(component, name);
     }
   }
 
-  private void addJavaRuntime(String vendor, String build, Set<String> modules) throws IOException {
+  private void addJavaRuntime(String vendor, String build, String released, Set<String> modules)
+      throws IOException {
     ObjectNode java = add("platform", "openjdk", build, "pkg:generic/openjdk@" + encode(build));
     java.putObject("supplier").put("name", vendor);
     java.put("cpe", cpe("oracle:openjdk", build.replaceFirst("[-+].*", "")));
-    license(java, "GPL-2.0-only WITH Classpath-exception-2.0");
+    license(java, "usr/lib/sluice/bin/*");
+    property(java, "sluice:release-date", released);
     locate(java, MODULES);
     modules.forEach(module -> property(java, PackageFiles.MODULE, module));
     for (Path file : PackageFiles.binaries(runtime)) {
@@ -126,7 +129,7 @@ final class WriteSbom {
   private void addLibbpf(String version) throws IOException {
     ObjectNode libbpf = add("library", "libbpf", version, "pkg:generic/libbpf@" + version);
     libbpf.put("cpe", cpe("libbpf_project:libbpf", version));
-    license(libbpf, "LGPL-2.1-only OR BSD-2-Clause");
+    license(libbpf, "usr/lib/sluice/" + LIBBPF);
     hash(locate(libbpf, LIBBPF), runtime.resolve(LIBBPF));
   }
 
@@ -177,7 +180,8 @@ final class WriteSbom {
     component.withArrayProperty("properties").addObject().put("name", name).put("value", value);
   }
 
-  private static void license(ObjectNode component, String expression) {
+  private void license(ObjectNode component, String nameInCopyright) {
+    String expression = copyright.license(nameInCopyright);
     component.putArray("licenses").addObject().put("expression", expression);
   }
 
