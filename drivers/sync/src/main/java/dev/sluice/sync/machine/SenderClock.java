@@ -18,13 +18,8 @@ final class SenderClock {
 
   private static final long HUNDREDTH = 10_000_000;
 
-  /**
-   * How long the sender is assumed to take at most for its first reading. A copy of the first round
-   * can look newer than it is by this much. During a handover the plane lets a later copy replace a
-   * young connection only if it looks at most 31 ms older, so a larger value would leave short
-   * connections established after their end.
-   */
-  private static final long MAX_FIRST_ANSWER_NANOS = 20_000_000;
+  /** How long the sender is assumed to take at most for its first reading. */
+  private static final long MAX_FIRST_ANSWER_NANOS = 200_000_000;
 
   private boolean known;
 

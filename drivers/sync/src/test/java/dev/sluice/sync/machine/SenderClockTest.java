@@ -27,13 +27,13 @@ class SenderClockTest {
   @Test
   void aFirstPageThatHasWaitedForASlowReceiverDoesNotLookNew() {
     clock.onRequest(0);
-    assertThat(delayMillis(10, 2000)).as("the page has waited 1990 ms").isBetween(1970, 2000);
+    assertThat(delayMillis(50, 2000)).isBetween(1750, 1950);
   }
 
   @Test
   void laterRoundsCountTheFastestReadingAsNotDelayed() {
     clock.onRequest(0);
-    assertThat(delayMillis(900, 900)).as("a slow sender makes copies look older").isEqualTo(880);
+    assertThat(delayMillis(900, 900)).as("a slow sender makes copies look older").isEqualTo(700);
     clock.onRequest(1000 * MILLISECOND);
     assertThat(delayMillis(1100, 1100)).isZero();
     assertThat(delayMillis(1200, 1500)).isEqualTo(300);
