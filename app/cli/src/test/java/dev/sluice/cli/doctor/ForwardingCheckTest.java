@@ -95,7 +95,7 @@ class ForwardingCheckTest {
     assertThat(machine.complaints())
         .anyMatch(c -> c.startsWith("FAIL ip_forward") && c.contains("10.50.0.101:80/tcp"))
         .anyMatch(c -> c.startsWith("FAIL fwmark 7"))
-        .anyMatch(c -> c.startsWith("WARN firewall: 10.50.0.101 is named"));
+        .anyMatch(c -> c.startsWith("WARN firewall: 10.50.0.101 appears in"));
   }
 
   /** The kernel would remove it with the first setting alone, and learn no other. */

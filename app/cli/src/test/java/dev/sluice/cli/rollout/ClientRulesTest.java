@@ -258,7 +258,8 @@ class ClientRulesTest extends ClientRig {
     lb(3).impacts = _ -> null;
     dryRun = true;
     assertThat(apply(MOVED).result()).isEqualTo(RolloutResult.POSSIBLE);
-    assertThat(printed).anyMatch(line -> line.endsWith("the older sluice on lb3 does not"));
+    assertThat(printed)
+        .anyMatch(line -> line.endsWith("the older sluice on lb3 does not count them"));
 
     editAnswer =
         line ->

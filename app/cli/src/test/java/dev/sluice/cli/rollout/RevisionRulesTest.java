@@ -28,6 +28,12 @@ class RevisionRulesTest extends RolloutRig {
   }
 
   private void without(List<String> names, String local, Map<String, String> files) {
+    // A rollout is known by its time, and these fake ones can take less than a millisecond.
+    for (FakeMachine machine : machines) {
+      while (System.currentTimeMillis() <= machine.revisions().own().millis()) {
+        Thread.onSpinWait();
+      }
+    }
     skipped = names;
     assertDone(on(local, files, JUST_NOW));
     skipped = List.of();

@@ -76,8 +76,8 @@ class RouterTroublesTest {
     for (int i = 0; i < 3; i++) {
       assertThat(look(ospf)).isEmpty();
     }
-    assertThat(look(ospf).getFirst()).contains("what 'sluice announce-config bird --ospf' prints");
-    assertThat(look(SILENT).getFirst()).contains("what 'sluice announce-config bird' prints");
+    assertThat(look(ospf).getFirst()).contains("that 'sluice announce-config bird --ospf' prints");
+    assertThat(look(SILENT).getFirst()).contains("that 'sluice announce-config bird' prints");
     assertThat(look().getFirst()).contains("config bird'", "config bird --ospf'");
     assertThat(RouterView.configCommand(RoutingDaemon.FRR, List.of(SILENT)))
         .isEqualTo("'sluice announce-config frr --as NUMBER'");
