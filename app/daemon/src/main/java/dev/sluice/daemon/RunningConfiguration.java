@@ -34,7 +34,7 @@ final class RunningConfiguration {
   private final RunOptions options;
   private final Subsystems parts;
   private Configuration running = EmptyConfiguration.get();
-  private ServicePlan written = ServicePlan.of(EmptyConfiguration.get(), false, false);
+  private ServicePlan written = ServicePlan.empty();
   private @Nullable LoadResult loaded;
   private KeyFiles keys = KeyFiles.NONE;
 

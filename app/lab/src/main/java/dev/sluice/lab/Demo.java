@@ -69,7 +69,15 @@ public final class Demo {
       report = output.report(name, status == OK && lab.leftBehind().isEmpty());
     } else {
       err.println("sluice demo: " + missing);
-      report = new DemoReport(name, false, null, null, 0, List.of(), missing);
+      report =
+          new DemoReport(
+              name,
+              /* passed= */ false,
+              /* plane= */ null,
+              /* planeReason= */ null,
+              0,
+              List.of(),
+              missing);
     }
     if (json) {
       out.println(report.toJson(version, DemoMachine.local()));

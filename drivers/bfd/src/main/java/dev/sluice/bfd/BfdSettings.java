@@ -109,7 +109,14 @@ public record BfdSettings(
   /** An active session without authentication: TTL 255 sent, and demanded unless multihop. */
   public static BfdSettings of(String name, Ends ends, Pace pace) {
     Hops hops = ends.multihop() ? new Hops(255, 0) : Hops.SINGLE;
-    return new BfdSettings(name, ends, pace, hops, false, false, BfdAuthentication.none());
+    return new BfdSettings(
+        name,
+        ends,
+        pace,
+        hops,
+        /* passive= */ false,
+        /* adminDown= */ false,
+        BfdAuthentication.none());
   }
 
   /** With other intervals. */

@@ -74,7 +74,14 @@ public record CheckerState(
 
   /** A checker that never ran. */
   public static CheckerState initial(Checker checker) {
-    return new CheckerState(!checker.pace().alpha(), false, 0, 0, false, 0, null);
+    return new CheckerState(
+        !checker.pace().alpha(),
+        /* decided= */ false,
+        0,
+        0,
+        /* urlFailed= */ false,
+        0,
+        /* dynamicWeight= */ null);
   }
 
   /**
@@ -127,7 +134,16 @@ public record CheckerState(
     boolean complete = urls == 1 || (!urlFailed && url == urls - 1);
     Checker.Rhythm rhythm = checker.pace().rhythm();
     if (complete && rhythm != null && !up && passes + 1 < rhythm.rise()) {
-      var rising = new CheckerState(false, decided, 0, 0, false, startedNanos, null, passes + 1);
+      var rising =
+          new CheckerState(
+              /* up= */ false,
+              decided,
+              0,
+              0,
+              /* urlFailed= */ false,
+              startedNanos,
+              /* dynamicWeight= */ null,
+              passes + 1);
       Duration wait = rhythm.whileRising();
       return new Step(
           rising,
@@ -137,7 +153,15 @@ public record CheckerState(
     }
     CheckerState next;
     if (complete) {
-      next = new CheckerState(true, true, 0, 0, false, startedNanos, weight);
+      next =
+          new CheckerState(
+              /* up= */ true,
+              /* decided= */ true,
+              0,
+              0,
+              /* urlFailed= */ false,
+              startedNanos,
+              weight);
     } else {
       int nextUrl = urlFailed ? 0 : url + 1;
       next = new CheckerState(up, decided, 0, nextUrl, false, startedNanos, dynamicWeight, passes);
@@ -172,7 +196,15 @@ public record CheckerState(
           new CheckerState(up, decided, failures + 1, url, urlFailed, startedNanos, dynamicWeight);
       return new Step(next, List.of(wakeAfter(checker, pace.delayBeforeRetry(), nowNanos)));
     }
-    var next = new CheckerState(false, true, 0, url, true, startedNanos, null);
+    var next =
+        new CheckerState(
+            /* up= */ false,
+            /* decided= */ true,
+            0,
+            url,
+            /* urlFailed= */ true,
+            startedNanos,
+            /* dynamicWeight= */ null);
     var wake = wakeAfter(checker, downDelay(checker), nowNanos);
     return up || !decided
         ? new Step(next, List.of(new CheckerAction.Verdict(false), wake))

@@ -60,7 +60,12 @@ final class ListenerAttempt extends LoopAttempt {
   private final CheckResources tools;
   private final Checker.Tcp check;
   private final History history;
-  private volatile Findings findings = new Findings(false, null, false, null);
+  private volatile Findings findings =
+      new Findings(
+          /* inContainer= */ false,
+          /* onlyOn= */ null,
+          /* clientsWait= */ false,
+          /* frozen= */ null);
   private @Nullable Attempt handshake;
 
   ListenerAttempt(CheckResources tools, Checker.Tcp check, History history) {

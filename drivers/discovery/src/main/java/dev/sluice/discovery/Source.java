@@ -71,7 +71,7 @@ public final class Source implements AutoCloseable {
     this.origin = origin;
     this.events = events;
     this.changed = changed;
-    this.state = new State(known, null, null, null);
+    this.state = new State(known, /* answeredAt= */ null, /* fault= */ null, /* warning= */ null);
     this.services = Set.copyOf(services);
     this.thread =
         Thread.ofVirtual()

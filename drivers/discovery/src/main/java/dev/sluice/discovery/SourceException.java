@@ -7,7 +7,7 @@ final class SourceException extends Exception {
   private final String remedy;
 
   SourceException(String fact, String remedy) {
-    super(fact, null, false, false);
+    super(fact, /* cause= */ null, /* enableSuppression= */ false, /* writableStackTrace= */ false);
     this.remedy = remedy;
   }
 

@@ -220,7 +220,12 @@ final class Kubeconfig {
   /** They trust the file's authority alone; without one, those of the system. */
   TrustManager[] trustManagers() throws PemException, GeneralSecurityException, IOException {
     if (Boolean.TRUE.equals(cluster.getInsecureSkipTlsVerify())) {
-      return SSLUtils.trustManagers(null, null, true, null, null);
+      return SSLUtils.trustManagers(
+          /* certData= */ null,
+          /* certFile= */ null,
+          /* isTrustCerts= */ true,
+          /* trustStoreFile= */ null,
+          /* trustStorePassphrase= */ null);
     }
     var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
     factory.init(authority.isEmpty() ? SystemTrust.store() : authorities());

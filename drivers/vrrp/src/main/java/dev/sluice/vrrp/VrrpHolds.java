@@ -53,7 +53,16 @@ public record VrrpHolds(
       String evidence,
       Duration connectionsWait,
       Map<InetAddress, String> unforwarded) {
-    this(plane, evidence, connectionsWait, false, unforwarded, Map.of(), Set.of(), null, false);
+    this(
+        plane,
+        evidence,
+        connectionsWait,
+        /* sharesConnections= */ false,
+        unforwarded,
+        Map.of(),
+        Set.of(),
+        /* move= */ null,
+        /* stopping= */ false);
   }
 
   /** The same with or without connection sync. */

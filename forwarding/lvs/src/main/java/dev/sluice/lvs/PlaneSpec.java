@@ -56,7 +56,15 @@ public record PlaneSpec(
 
   /** Without full NAT and IPv6. */
   public PlaneSpec(List<LvsSetting> settings, int services, int reals, int slots) {
-    this(settings, services, reals, slots, false, false, List.of(), List.of());
+    this(
+        settings,
+        services,
+        reals,
+        slots,
+        /* fullNat= */ false,
+        /* ipv6= */ false,
+        List.of(),
+        List.of());
   }
 
   /** Whether a setting is there and not 0; of several lines the last one applies. */

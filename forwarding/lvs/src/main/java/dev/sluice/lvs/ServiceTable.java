@@ -126,7 +126,7 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
   public record Scheduling(String name, boolean fallback, boolean port) {
     /** Without flags. */
     public static Scheduling of(String name) {
-      return new Scheduling(name, false, false);
+      return new Scheduling(name, /* fallback= */ false, /* port= */ false);
     }
 
     /** With the flags as configurations write them: {@code sh-port}, {@code mh-fallback}, … */
@@ -327,10 +327,10 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
           0,
           synProxy,
           force,
-          false,
-          false,
-          false,
-          null);
+          /* redispatch= */ false,
+          /* probesIdle= */ false,
+          /* mayRecover= */ false,
+          /* connectionLog= */ null);
     }
 
     /** These features with a SYN proxy, or without. */

@@ -101,11 +101,17 @@ final class LocalConnections {
       long left = areVisible() ? open : Math.max(open, answer.connections());
       reasons.addFirst(
           (left == 1 ? "1 connection is" : left + " connections are") + ServerWaitAnswer.LEFT);
-      return new ServerWaitAnswer(false, false, left, 0, reasons, List.of());
+      return new ServerWaitAnswer(
+          /* done= */ false, /* futile= */ false, left, 0, reasons, List.of());
     }
     return (empty || (answer.done() && areVisible())) && reasons.isEmpty()
         ? new ServerWaitAnswer(
-            true, false, 0, 0, List.of(), answer.idle() > 0 ? List.of() : answer.notes())
+            /* done= */ true,
+            /* futile= */ false,
+            0,
+            0,
+            List.of(),
+            answer.idle() > 0 ? List.of() : answer.notes())
         : answer;
   }
 }

@@ -90,7 +90,13 @@ public final class MachineCall {
             servers,
             server ->
                 new ServiceChange(
-                        ServiceChange.Operation.DRAIN, null, server, null, seconds, then, null)
+                        ServiceChange.Operation.DRAIN,
+                        /* service= */ null,
+                        server,
+                        /* weight= */ null,
+                        seconds,
+                        then,
+                        /* block= */ null)
                     .keeping(keep));
     return printingJson(
         () -> drain(servers, changes, sockets, nanos, then == ServiceChange.Then.RESET));
@@ -104,7 +110,8 @@ public final class MachineCall {
       boolean resets) {
     long now = System.nanoTime();
     // Both are tried first, so that a refusal of either changes nothing.
-    if (!changeServers(changes, true) || orderDirector(false, true, now) != ExitCode.OK) {
+    if (!changeServers(changes, true)
+        || orderDirector(/* back= */ false, /* trial= */ true, now) != ExitCode.OK) {
       return ExitCode.NO;
     }
     if (dryRun) {
@@ -128,7 +135,7 @@ public final class MachineCall {
               idle.addAndGet(answer.done() ? answer.idle() : 0);
               return answer;
             });
-    if (orderDirector(false, false, now) != ExitCode.OK) {
+    if (orderDirector(/* back= */ false, /* trial= */ false, now) != ExitCode.OK) {
       complain(
           "the server is drained, but the director is not: repeat the command, or run " + UNDRAIN);
       return ExitCode.FAILED;
@@ -206,7 +213,13 @@ public final class MachineCall {
       return orderDirector(true, dryRun, dryRun ? System.nanoTime() : end);
     }
     // A drained director serves while no other one does. The order is refused, but ends its drain.
-    var order = new DirectorOrder(true, false, true, dryRun, context.terminal().user());
+    var order =
+        new DirectorOrder(
+            /* back= */ true,
+            /* force= */ false,
+            /* waits= */ true,
+            dryRun,
+            context.terminal().user());
     var _ = DirectorCall.askUntil(context, new Request.Director(order), true, System.nanoTime());
     return ExitCode.OK;
   }

@@ -40,14 +40,6 @@ public final class SetVerb implements Verb {
               + " weight 5");
     }
     return call.send(
-        context,
-        new ServiceChange(
-            ServiceChange.Operation.SET,
-            call.service(),
-            call.real(),
-            Integer.valueOf(number),
-            null,
-            null,
-            null));
+        context, ServiceChange.setWeight(call.service(), call.real(), Integer.parseInt(number)));
   }
 }

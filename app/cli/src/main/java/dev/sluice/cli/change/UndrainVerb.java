@@ -56,7 +56,8 @@ public final class UndrainVerb implements Verb {
     }
     if (DirectorCall.isMeant(
         "undrain", line, context, "--service", "--deadline", ServiceChangeCall.LOCAL)) {
-      return DirectorCall.send(line, context, true, true, null);
+      return DirectorCall.send(
+          line, context, /* back= */ true, /* waits= */ true, /* nanos= */ null);
     }
     var call = new ServiceChangeCall("undrain", line);
     call.demandName();

@@ -13,7 +13,11 @@ public final class CommandException extends RuntimeException {
    * @param message what, why and the remedy, on one line
    */
   public CommandException(int exitCode, String message) {
-    super(message, null, false, false);
+    super(
+        message,
+        /* cause= */ null,
+        /* enableSuppression= */ false,
+        /* writableStackTrace= */ false);
     this.exitCode = exitCode;
   }
 

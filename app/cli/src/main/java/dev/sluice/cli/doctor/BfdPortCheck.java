@@ -35,12 +35,12 @@ public final class BfdPortCheck {
             new Diagnostic(
                 Diagnostic.Severity.INFO,
                 "bfd-port",
-                null,
-                null,
+                /* position= */ null,
+                /* sourceLine= */ null,
                 "on this machine " + finding.fact(),
                 "VRRP and checks continue without BFD",
                 finding.remedy(),
-                false,
+                /* counted= */ false,
                 List.of()))
         .toList();
   }

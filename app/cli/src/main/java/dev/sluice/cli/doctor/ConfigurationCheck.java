@@ -176,7 +176,7 @@ final class ConfigurationCheck {
     if (self == null) {
       return false;
     }
-    ServicePlan plan = ServicePlan.of(configuration, true, true);
+    ServicePlan plan = ServicePlan.of(configuration, /* vrrp= */ true, /* services= */ true);
     return plan.pools().values().stream()
         .filter(pool -> pool.routesDirectlyTo(self.address()))
         .flatMap(pool -> plan.members(pool.key()).stream())

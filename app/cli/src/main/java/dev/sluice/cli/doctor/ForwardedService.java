@@ -38,7 +38,7 @@ record ForwardedService(
 
   /** Those of a configuration, with one for each entry of a group. */
   static List<ForwardedService> of(Configuration configuration) {
-    ServicePlan plan = ServicePlan.of(configuration, false, true);
+    ServicePlan plan = ServicePlan.of(configuration, /* vrrp= */ false, /* services= */ true);
     List<ForwardedService> all = new ArrayList<>();
     plan.pools()
         .forEach((pool, written) -> {

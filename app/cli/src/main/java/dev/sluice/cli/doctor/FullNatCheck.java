@@ -60,7 +60,9 @@ public final class FullNatCheck {
       return List.of();
     }
     List<PlaneSpec.VirtualAddress> moving =
-        ServicePlan.of(configuration, true, false).plane().virtualAddresses();
+        ServicePlan.of(configuration, /* vrrp= */ true, /* services= */ false)
+            .plane()
+            .virtualAddresses();
     Map<String, Finding> byDevice = new LinkedHashMap<>();
     for (InetAddress server :
         withDefaultAddress(servers(configuration, VirtualServer::realServers))) {
@@ -204,12 +206,12 @@ public final class FullNatCheck {
         new Diagnostic(
             Diagnostic.Severity.WARNING,
             code,
-            null,
-            null,
+            /* position= */ null,
+            /* sourceLine= */ null,
             fact,
             consequence,
             fix,
-            false,
+            /* counted= */ false,
             List.of()));
   }
 

@@ -84,7 +84,7 @@ public final class RestartDrainCall {
     if (!Files.isWritable(file.resolveSibling("."))) {
       throw CommandException.failed("drain: cannot write " + file + ": run this as root");
     }
-    var order = new DirectorOrder(false, false, true, false, context.terminal().user());
+    var order = DirectorOrder.drain(context.terminal().user());
     DirectorAnswer answer =
         refusal(DirectorCall.ask(context, new Request.Director(order.asDryRun())));
     if (answer != null) {

@@ -72,7 +72,13 @@ final class Grammar {
   static IpvsCommand parse(List<String> line, NameLookup names) throws UsageError {
     if (line.isEmpty()) {
       return new IpvsCommand.List(
-          IpvsCommand.Subject.TABLE, null, IpvsCommand.Columns.PLAIN, false, false, true, false);
+          IpvsCommand.Subject.TABLE,
+          /* only= */ null,
+          IpvsCommand.Columns.PLAIN,
+          /* engines= */ false,
+          /* numeric= */ false,
+          /* sorted= */ true,
+          /* exact= */ false);
     }
     var words = new ArgumentCursor(line);
     Option command = words.next();

@@ -13,7 +13,11 @@ final class UsageError extends Exception {
   private final int exitCode;
 
   private UsageError(int exitCode, String message) {
-    super(message, null, false, false);
+    super(
+        message,
+        /* cause= */ null,
+        /* enableSuppression= */ false,
+        /* writableStackTrace= */ false);
     this.exitCode = exitCode;
   }
 

@@ -4,7 +4,6 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.SourceReport;
-import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.service.ServerSource;
 import dev.sluice.config.model.service.ServerSource.Origin;
 import dev.sluice.config.model.service.VirtualServer;
@@ -52,7 +51,7 @@ public final class DiscoveryService {
   private final Coalescer priorities;
   private final StateFile store;
   private Map<Origin, Source> sources = Map.of();
-  private ServicePlan written = ServicePlan.of(EmptyConfiguration.get(), false, false);
+  private ServicePlan written = ServicePlan.empty();
 
   /** The last good lists, by the label of their source. */
   private Map<String, List<FoundServer>> known;

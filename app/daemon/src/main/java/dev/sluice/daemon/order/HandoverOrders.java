@@ -241,7 +241,7 @@ public final class HandoverOrders {
    */
   private void resumeMachineDrain() {
     if (machine.isInterrupted() && waiting.isEmpty() && ++interruptedTicks % RESUME_TICKS == 0) {
-      var order = new DirectorOrder(false, false, true, false, "'sluice drain machine'");
+      var order = DirectorOrder.drain("'sluice drain machine'");
       director.post(new Input.Ordered(numbers.incrementAndGet(), new Order.DrainDirector(order)));
     }
   }

@@ -52,7 +52,7 @@ public record PlaneForecast(PlaneDecision decision, @Nullable String failure) {
   }
 
   static PlaneSpec spec(Configuration of) {
-    return ServicePlan.of(of, true, true).plane();
+    return ServicePlan.of(of, /* vrrp= */ true, /* services= */ true).plane();
   }
 
   static @Nullable String beyondIpvs(LoadResult file) {

@@ -32,7 +32,8 @@ public final class ReloadFiles {
 
   private final RuntimeDir runtime;
   private final Supplier<ZoneId> zone;
-  private volatile Settings settings = new Settings(null, null, false);
+  private volatile Settings settings =
+      new Settings(/* marker= */ null, /* time= */ null, /* repeat= */ false);
   private @Nullable ReloadSchedule schedule;
 
   private record Settings(@Nullable Path marker, @Nullable Path time, boolean repeat) {}

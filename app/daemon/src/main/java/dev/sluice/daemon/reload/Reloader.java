@@ -252,8 +252,8 @@ public final class Reloader {
                       + ended.name()
                       + " ended, "
                       + ended.cause(generation == null, why),
-                  true,
-                  false);
+                  /* keepOverrides= */ true,
+                  /* watch= */ false);
             });
     trial = null;
     Diagnosis aftermath = ended.aftermath(result, file, now(), why);

@@ -61,7 +61,14 @@ public final class ChangeReader {
     if (operation == Operation.ADD && in.has("block")) {
       String block = in.text("block");
       in.refuseUnread("'add' with a block");
-      return new ServiceChange(operation, null, null, null, null, null, block);
+      return new ServiceChange(
+          operation,
+          /* service= */ null,
+          /* real= */ null,
+          /* weight= */ null,
+          /* deadlineSeconds= */ null,
+          /* then= */ null,
+          block);
     }
     if (operation == Operation.BLOCK || operation == Operation.UNBLOCK) {
       return ofClients(operation, in);

@@ -42,4 +42,14 @@ public record DirectorOrder(
   public DirectorOrder asDryRun() {
     return new DirectorOrder(back, force, waits, true, by, survivesReboot);
   }
+
+  /**
+   * Returns a command that drains the director without force and waits until the other directors
+   * have taken its addresses.
+   *
+   * @param by who sent the command, or null if that is unknown
+   */
+  public static DirectorOrder drain(@Nullable String by) {
+    return new DirectorOrder(false, false, true, false, by);
+  }
 }

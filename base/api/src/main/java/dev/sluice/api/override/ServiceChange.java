@@ -152,4 +152,10 @@ public record ServiceChange(
       Operation operation, @Nullable String service, @Nullable String real) {
     return new ServiceChange(operation, service, real, null, null, null, null);
   }
+
+  /** Returns a change that sets the weight of the matching real servers. */
+  public static ServiceChange setWeight(
+      @Nullable String service, @Nullable String real, int weight) {
+    return new ServiceChange(Operation.SET, service, real, weight, null, null, null);
+  }
 }

@@ -30,11 +30,13 @@ public record SiteReport(
             new Line(
                 site.name(),
                 site.drained() ? SiteCondition.DRAINED : SiteCondition.UNKNOWN,
-                null,
-                null,
-                null,
+                /* healthy= */ null,
+                /* serversUp= */ null,
+                /* servers= */ null,
                 site.directors().stream()
-                    .map(address -> new Director(null, address, false, true))
+                    .map(address ->
+                        new Director(
+                            /* name= */ null, address, /* here= */ false, /* reachable= */ true))
                     .toList()))
         .toList();
   }

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 final class Includes {
   /** The conditions of a variant. */
   record Strictness(boolean readable, boolean match, boolean wildcardMatch, boolean braceMatch) {
+    static final Strictness NONE = new Strictness(false, false, false, false);
+
     boolean any() {
       return readable || match || wildcardMatch || braceMatch;
     }
@@ -23,12 +25,37 @@ final class Includes {
 
   private static final Map<String, Strictness> VARIANTS =
       Map.of(
-          "include", new Strictness(false, false, false, false),
-          "includer", new Strictness(true, false, false, false),
-          "includem", new Strictness(true, true, false, false),
-          "includew", new Strictness(true, true, true, false),
-          "includeb", new Strictness(true, false, false, true),
-          "includea", new Strictness(true, true, true, true));
+          "include", Strictness.NONE,
+          "includer",
+              new Strictness(
+                  /* readable= */ true,
+                  /* match= */ false,
+                  /* wildcardMatch= */ false,
+                  /* braceMatch= */ false),
+          "includem",
+              new Strictness(
+                  /* readable= */ true,
+                  /* match= */ true,
+                  /* wildcardMatch= */ false,
+                  /* braceMatch= */ false),
+          "includew",
+              new Strictness(
+                  /* readable= */ true,
+                  /* match= */ true,
+                  /* wildcardMatch= */ true,
+                  /* braceMatch= */ false),
+          "includeb",
+              new Strictness(
+                  /* readable= */ true,
+                  /* match= */ false,
+                  /* wildcardMatch= */ false,
+                  /* braceMatch= */ true),
+          "includea",
+              new Strictness(
+                  /* readable= */ true,
+                  /* match= */ true,
+                  /* wildcardMatch= */ true,
+                  /* braceMatch= */ true));
 
   private static final int MATCHES = 10_000;
   private static final int ALTERNATIVES = 1_000;

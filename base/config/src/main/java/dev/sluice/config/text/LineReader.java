@@ -35,7 +35,15 @@ public final class LineReader {
   private long interpreted;
   private boolean fromOutside;
   private String mainFile = "";
-  private SourceText staged = new SourceText("", "", null, null, null, null, pool);
+  private SourceText staged =
+      new SourceText(
+          "",
+          "",
+          /* directory= */ null,
+          /* real= */ null,
+          /* includer= */ null,
+          /* includedFrom= */ null,
+          pool);
 
   /** Something lines come from. */
   private sealed interface Frame {

@@ -17,7 +17,7 @@ final class SourceFiles {
 
   private final StringPool pool;
   private final Diagnostics diagnostics;
-  private Includes.Strictness plainInclude = new Includes.Strictness(false, false, false, false);
+  private Includes.Strictness plainInclude = Includes.Strictness.NONE;
   private final FilesRead read = new FilesRead();
   private int files;
   private long totalBytes;
@@ -60,7 +60,15 @@ final class SourceFiles {
   /** A text that is no file. */
   SourceText text(String name, String text, @Nullable Path directory) {
     SavedText saved = SavedText.of(text);
-    SourceText source = new SourceText(name, saved.text(), directory, null, null, null, pool);
+    SourceText source =
+        new SourceText(
+            name,
+            saved.text(),
+            directory,
+            /* real= */ null,
+            /* includer= */ null,
+            /* includedFrom= */ null,
+            pool);
     reportForm(source, saved);
     files++;
     totalBytes += text.length();

@@ -61,7 +61,15 @@ public final class Transcript {
         continue;
       }
       String text = part.characters.substring(part.from, part.to);
-      var source = new SourceText("", text, null, null, null, null, pool);
+      var source =
+          new SourceText(
+              "",
+              text,
+              /* directory= */ null,
+              /* real= */ null,
+              /* includer= */ null,
+              /* includedFrom= */ null,
+              pool);
       while (source.advance()) {
         TracedText line = comments.strip(source);
         if (!line.isEmpty() && !reader.test(line.text())) {

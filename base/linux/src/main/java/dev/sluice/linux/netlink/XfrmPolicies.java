@@ -126,7 +126,9 @@ public final class XfrmPolicies implements AutoCloseable {
     if (blocksTheRest()) {
       for (int bytes : new int[] {4, 16}) {
         Net all = new Net(address(new byte[bytes]), 0);
-        policies.add(new XfrmPolicy(all, all, 0, false, true, Integer.MAX_VALUE));
+        policies.add(
+            new XfrmPolicy(
+                all, all, 0, /* ports= */ false, /* demands= */ true, Integer.MAX_VALUE));
       }
     }
     return policies;

@@ -132,7 +132,7 @@ final class Spawner {
       String said = spec.independent() ? "/dev/null" : "/proc/self/fd/" + pipe.writing();
       if (!spec.independent() && spec.user() != null) {
         // Another user's program may open it again, as /dev/stdout.
-        boolean _ = new File(said).setWritable(true, false);
+        boolean _ = new File(said).setWritable(/* writable= */ true, /* ownerOnly= */ false);
       }
       int pid = PosixSpawn.start(command(spec), environment(spec), said);
       int ending = endOf(pid);

@@ -65,7 +65,13 @@ public final class Subprocess {
         @Nullable String user,
         @Nullable String group,
         Map<String, String> environment) {
-      this(command, user, group, environment, false, false);
+      this(
+          command,
+          user,
+          group,
+          environment,
+          /* supplementaryGroups= */ false,
+          /* independent= */ false);
     }
 
     public Spec {

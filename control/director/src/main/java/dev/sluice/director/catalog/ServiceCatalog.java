@@ -1,6 +1,5 @@
 package dev.sluice.director.catalog;
 
-import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.plan.NameLookup;
@@ -31,7 +30,7 @@ public final class ServiceCatalog {
   private final PlaneLoader loader;
   private final PassiveChecks passive;
   private final Pools pools;
-  private ServicePlan plan = ServicePlan.of(EmptyConfiguration.get(), false, false);
+  private ServicePlan plan = ServicePlan.empty();
 
   /** The plan without the runtime overrides, when the pools last followed it. */
   private ServicePlan written = plan;

@@ -1,6 +1,5 @@
 package dev.sluice.director.catalog;
 
-import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.override.ClientBlocks;
 import dev.sluice.director.override.Overrides;
@@ -25,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServiceSources {
 
-  private ServicePlan file = ServicePlan.of(EmptyConfiguration.get(), false, false);
+  private ServicePlan file = ServicePlan.empty();
   private Map<VirtualServer.Key, VirtualServer> discovered = Map.of();
   private final ClusterServices cluster = new ClusterServices();
   private Overrides overrides = Overrides.NONE;

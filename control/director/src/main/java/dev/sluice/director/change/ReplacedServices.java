@@ -73,14 +73,14 @@ final class ReplacedServices {
             new ServiceOverride(
                 o.service(),
                 o.real(),
-                null,
+                /* weight= */ null,
                 o.admin(),
                 o.since(),
                 o.deadline(),
                 o.then(),
-                false,
-                false,
-                null));
+                /* added= */ false,
+                /* removed= */ false,
+                /* block= */ null));
       }
     }
     return new Overrides(

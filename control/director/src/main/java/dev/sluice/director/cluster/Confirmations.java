@@ -80,7 +80,12 @@ final class Confirmations {
               new Effect.ChangeAnswered(
                   command.number,
                   new ServiceChangesAnswer(
-                      command.answer.generation(), false, why, false, List.of(), null)));
+                      command.answer.generation(),
+                      /* dryRun= */ false,
+                      why,
+                      /* conflict= */ false,
+                      List.of(),
+                      /* note= */ null)));
           return true;
         }
       }

@@ -118,8 +118,8 @@ public final class SiteClients {
             .orElse(0);
     watch.on(
         new TrafficWatch.Sample(connections, connections, packets),
-        true,
-        false,
+        /* serves= */ true,
+        /* closed= */ false,
         idle * Moment.SECOND,
         now.nanos());
   }
@@ -179,7 +179,12 @@ public final class SiteClients {
   public ServerWaitAnswer answer(String site) {
     if (!drains.orders().drained(site)) {
       return new ServerWaitAnswer(
-          false, true, 0, 0, List.of("site " + site + " is not drained"), List.of());
+          /* done= */ false,
+          /* futile= */ true,
+          0,
+          0,
+          List.of("site " + site + " is not drained"),
+          List.of());
     }
     Map<String, DrainStanding.@Nullable Clients> all = new LinkedHashMap<>();
     var notes = new ArrayList<String>();

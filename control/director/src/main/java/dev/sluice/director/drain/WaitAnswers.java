@@ -35,8 +35,8 @@ final class WaitAnswers {
     for (WatchedServer server : servers) {
       if (server.admin() == null) {
         return new ServerWaitAnswer(
-            false,
-            true,
+            /* done= */ false,
+            /* futile= */ true,
             0,
             0,
             List.of(label(server.id) + ServerWaitAnswer.NOT_DRAINED + "this director"),

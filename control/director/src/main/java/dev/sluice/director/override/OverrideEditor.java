@@ -108,7 +108,7 @@ public final class OverrideEditor {
     switch (c.operation()) {
       case SET -> {
         int weight = weight(c.weight(), "set: the weight is missing");
-        each(c, o -> edited(o, weight, o.admin(), o.deadline(), o.then()));
+        each(c, o -> withWeight(o, weight));
       }
       case DRAIN -> {
         Long seconds = c.deadlineSeconds();
@@ -121,11 +121,13 @@ public final class OverrideEditor {
         administer(
             c, o -> edited(o, o.weight(), "drain", deadline, deadline == null ? null : then));
       }
-      case MAINTENANCE -> administer(c, o -> edited(o, o.weight(), "maintenance", null, null));
+      case MAINTENANCE ->
+          administer(
+              c, o -> edited(o, o.weight(), "maintenance", /* deadline= */ null, /* then= */ null));
       case UNDRAIN -> {
-        administer(c, o -> edited(o, o.weight(), null, null, null));
+        administer(c, this::undrained);
         if (c.real() == null) {
-          each(c, o -> edited(o, o.weight(), null, null, null));
+          each(c, this::undrained);
         }
       }
       case ADD -> add(c);
@@ -143,6 +145,14 @@ public final class OverrideEditor {
       throw new IllegalArgumentException("a weight must be 0 or more, not " + weight);
     }
     return weight;
+  }
+
+  private ServiceOverride withWeight(ServiceOverride o, @Nullable Integer weight) {
+    return edited(o, weight, o.admin(), o.deadline(), o.then());
+  }
+
+  private ServiceOverride undrained(ServiceOverride o) {
+    return edited(o, o.weight(), /* admin= */ null, /* deadline= */ null, /* then= */ null);
   }
 
   private ServiceOverride edited(
@@ -252,11 +262,7 @@ public final class OverrideEditor {
     String name = name(service, real);
     ServiceOverride before = all.get(name);
     ServiceOverride next =
-        by.apply(
-            before != null
-                ? before
-                : new ServiceOverride(
-                    service, real, null, null, now.toString(), null, null, false, false, null));
+        by.apply(before != null ? before : OverrideFactory.empty(service, real, now));
     if (next.weight() == null && next.admin() == null && !next.added() && !next.removed()) {
       all.remove(name);
       return;
@@ -289,7 +295,7 @@ public final class OverrideEditor {
       }
       ServerAddresses.requireUnicast(service);
       added.put(service.key(), service);
-      edit(service.key(), null, o -> flagged(o, true, false, block));
+      edit(service.key(), null, o -> OverrideFactory.addedService(o.service(), block, now));
       return;
     }
     VirtualServer service = service(c);
@@ -307,10 +313,12 @@ public final class OverrideEditor {
     boolean written = isWritten(service.key(), name);
     Integer weight = c.weight() == null ? null : weight(c.weight(), "");
     String label = ServerAddresses.nameToAdd(c.name(), place, service, written);
-    edit(
-        service.key(),
-        name,
-        o -> edited(flagged(o, !written, false, null), weight, null, null, null).named(label));
+    String key = service.key().toString();
+    ServiceOverride server =
+        written
+            ? OverrideFactory.empty(key, name, now)
+            : OverrideFactory.addedServer(key, name, now);
+    edit(service.key(), name, _ -> withWeight(server, weight).named(label));
   }
 
   /** Whether the file, or the block that brought the service, has this server. */
@@ -320,12 +328,6 @@ public final class OverrideEditor {
         && written.realServers().stream().anyMatch(r -> ServiceNames.of(r).equals(real));
   }
 
-  private ServiceOverride flagged(
-      ServiceOverride o, boolean isAdded, boolean isRemoved, @Nullable String block) {
-    return new ServiceOverride(
-        o.service(), o.real(), null, null, now.toString(), null, null, isAdded, isRemoved, block);
-  }
-
   private void remove(ServiceChange c) {
     String real = c.real();
     if (real == null) {
@@ -333,7 +335,7 @@ public final class OverrideEditor {
       all.values().removeIf(o -> o.service().equals(key.toString()));
       added.remove(key);
       if (file.containsKey(key)) {
-        edit(key, null, o -> flagged(o, false, true, null));
+        edit(key, null, o -> OverrideFactory.removed(o.service(), o.real(), now));
       }
       return;
     }
@@ -341,19 +343,22 @@ public final class OverrideEditor {
     ServiceNames.forEachServer(
         services(c.service()),
         real,
-        (service, server) ->
-            found.add(() ->
-                edit(
-                    service.key(),
-                    ServiceNames.of(server),
-                    o ->
-                        flagged(
-                            o, false, isWritten(service.key(), ServiceNames.of(server)), null))));
+        (service, server) -> found.add(() -> removeServer(service.key(), ServiceNames.of(server))));
     if (found.isEmpty()) {
       throw new IllegalArgumentException(
           "there is no real server '" + real + "'" + in(c.service()));
     }
     found.forEach(Runnable::run);
+  }
+
+  private void removeServer(VirtualServer.Key key, String real) {
+    edit(
+        key,
+        real,
+        o ->
+            isWritten(key, real)
+                ? OverrideFactory.removed(o.service(), real, now)
+                : OverrideFactory.empty(o.service(), real, now));
   }
 
   private void reset(ServiceChange c) {

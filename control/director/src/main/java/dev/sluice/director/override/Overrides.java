@@ -150,8 +150,8 @@ public record Overrides(
         1,
         service.forwarding(),
         RealServer.Thresholds.none(),
-        false,
-        false,
+        /* inhibitOnFailure= */ false,
+        /* alpha= */ false,
         List.of(),
         List.of(),
         ServerNotification.byMail());

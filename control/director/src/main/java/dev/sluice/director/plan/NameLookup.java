@@ -37,7 +37,7 @@ public final class NameLookup {
 
   /** Uses the names in a configuration, for commands that need no daemon. */
   public static NameLookup of(Configuration configuration) {
-    return new NameLookup(ServicePlan.of(configuration, false, true));
+    return new NameLookup(ServicePlan.of(configuration, /* vrrp= */ false, /* services= */ true));
   }
 
   /** The names of a service, which may be an entry of a group, and of a server as it reaches it. */

@@ -1,5 +1,6 @@
 package dev.sluice.director.plan;
 
+import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.global.Cluster;
@@ -60,6 +61,11 @@ public record ServicePlan(
    * @param user null: the daemon's
    */
   public record Scripts(@Nullable ScriptUser user, boolean supplementaryGroups) {}
+
+  /** Returns a plan without services, which applies until a configuration is loaded. */
+  public static ServicePlan empty() {
+    return of(EmptyConfiguration.get(), /* vrrp= */ false, /* services= */ false);
+  }
 
   /** The plan for a configuration, with the {@code script_user} that it names, if any. */
   public static ServicePlan of(Configuration from, boolean vrrp, boolean services) {

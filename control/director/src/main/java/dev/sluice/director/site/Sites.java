@@ -153,7 +153,13 @@ public record Sites(
   private Map<String, List<Witness>> witnesses(String own) {
     Map<String, List<Witness>> all = new LinkedHashMap<>();
     String self = running.get().directorName().orElse(null);
-    add(all, own, new Witness(new SiteReport.Director(self, null, true, true), health.state()));
+    add(
+        all,
+        own,
+        new Witness(
+            new SiteReport.Director(
+                self, /* address= */ null, /* here= */ true, /* reachable= */ true),
+            health.state()));
     entries().forEach(director -> all.putIfAbsent(director.site(), new ArrayList<>()));
     List<Cluster.Director> unheard =
         new ArrayList<>(entries().filter(director -> !director.name().equals(self)).toList());
@@ -199,7 +205,8 @@ public record Sites(
                 ? condition(seen)
                 : SiteCondition.UNREACHABLE;
     return seen == null
-        ? new SiteReport.Line(name, state, null, null, null, directors)
+        ? new SiteReport.Line(
+            name, state, /* healthy= */ null, /* serversUp= */ null, /* servers= */ null, directors)
         : new SiteReport.Line(
             name, state, seen.healthy(), seen.serversUp(), seen.servers(), directors);
   }

@@ -20,8 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** What {@code drain director --until-restart} leaves in the runtime directory. */
 public final class RestartDrainFile {
   /** The order that the command gives. */
-  public static final Order ORDER =
-      new Order.DrainDirector(new DirectorOrder(false, false, true, false));
+  public static final Order ORDER = new Order.DrainDirector(DirectorOrder.drain(/* by= */ null));
 
   private final Machine machine;
   private @Nullable RestartDrain stored;

@@ -8,6 +8,7 @@ public record Setup(Configuration configuration, ServicePlan plan) {
 
   /** With VRRP and services, as {@code sluice run} has them. */
   public static Setup of(Configuration configuration) {
-    return new Setup(configuration, ServicePlan.of(configuration, true, true));
+    return new Setup(
+        configuration, ServicePlan.of(configuration, /* vrrp= */ true, /* services= */ true));
   }
 }

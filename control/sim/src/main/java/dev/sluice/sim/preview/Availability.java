@@ -30,7 +30,7 @@ final class Availability {
   private final FabricRun run;
   private final List<Period> periods = new ArrayList<>();
   private final List<Finding> findings = new ArrayList<>();
-  private Spread spread = new Spread(List.of(), false, false);
+  private Spread spread = new Spread(List.of(), /* possible= */ false, /* skewed= */ false);
   private long since;
 
   /** From when it is against the rule that things are as they are. */

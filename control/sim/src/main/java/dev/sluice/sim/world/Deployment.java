@@ -68,7 +68,13 @@ final class Deployment {
     }
     Integer weight = operation == Operation.SET ? 0 : null;
     return new ServiceChange(
-        operation, id.service().toString(), id.server().toString(), weight, null, null, null);
+        operation,
+        id.service().toString(),
+        id.server().toString(),
+        weight,
+        /* deadlineSeconds= */ null,
+        /* then= */ null,
+        /* block= */ null);
   }
 
   private final class Command {

@@ -185,9 +185,9 @@ final class FaultInjector {
             anyService ? null : Layout.MANAGED.toString(),
             Layout.managed(story.layout().servers().get(fault.detail())),
             operation == Operation.SET ? ++weight : null,
-            null,
-            null,
-            null);
+            /* deadlineSeconds= */ null,
+            /* then= */ null,
+            /* block= */ null);
     // Without the line it would stay on this director, and rightly differ.
     if (!world.has(Kind.SHARING_OFF, machine)) {
       machine.change(change, false, _ -> {});
@@ -215,7 +215,7 @@ final class FaultInjector {
       return;
     }
     boolean force = fault.detail() == Fault.FORCED;
-    var drain = new DirectorOrder(!begins, force, true, false);
+    var drain = new DirectorOrder(!begins, force, /* waits= */ true, /* dryRun= */ false);
     Order order =
         switch (fault.kind()) {
           case SWITCHOVER -> {

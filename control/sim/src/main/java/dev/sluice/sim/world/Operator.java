@@ -77,7 +77,7 @@ final class Operator {
   }
 
   private static DirectorOrder forced(boolean drained) {
-    return new DirectorOrder(!drained, true, false, false);
+    return new DirectorOrder(!drained, /* force= */ true, /* waits= */ false, /* dryRun= */ false);
   }
 
   private void give(Order order, Runnable confirmed) {

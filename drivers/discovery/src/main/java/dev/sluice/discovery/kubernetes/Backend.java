@@ -98,7 +98,8 @@ record Backend(
   }
 
   private static Backend unused(ClusterNode node, @Nullable InetAddress address, String why) {
-    return new Backend(node.name(), address, 0, Map.of(), why, false, false);
+    return new Backend(
+        node.name(), address, 0, Map.of(), why, /* leaving= */ false, /* notReady= */ false);
   }
 
   /** The pods of a Service. */
@@ -184,7 +185,15 @@ record Backend(
           c.address == null || c.note.isEmpty()
               ? c.note
               : c.note + (weight == 0 ? KEEPS : ", and gets clients because no other server can");
-      backends.add(new Backend(c.name, c.address, weight, c.ports, note, false, false));
+      backends.add(
+          new Backend(
+              c.name,
+              c.address,
+              weight,
+              c.ports,
+              note,
+              /* leaving= */ false,
+              /* notReady= */ false));
     }
     return backends;
   }

@@ -43,7 +43,9 @@ final class ServiceMapper {
   /** kube-proxy may learn of a pod a second after we do: that must not count as a failure. */
   private static final int RETRIES = 2;
 
-  private static final ServerNotification QUIET = new ServerNotification(null, null, false, null);
+  private static final ServerNotification QUIET =
+      new ServerNotification(
+          /* up= */ null, /* down= */ null, /* smtpAlert= */ false, /* snmpName= */ null);
 
   private final Scope scope;
   private final Checker.Pace pace;
@@ -102,11 +104,11 @@ final class ServiceMapper {
             List.of("sh", "mh").contains(options.scheduler())
                 ? List.of(options.scheduler() + "-fallback")
                 : List.of(),
-            false,
-            false,
+            /* onePacket= */ false,
+            /* hashed= */ false,
             Duration.ofSeconds(service.affinitySeconds()),
             0,
-            null),
+            /* persistenceEngine= */ null),
         Forwarding.by(direct ? ForwardingMethod.DR : ForwardingMethod.FULLNAT),
         servers.pool,
         limits(options.sourceRanges(), family, port.protocol()),
@@ -197,14 +199,14 @@ final class ServiceMapper {
               Math.max(1, backend.weight()),
               way,
               RealServer.Thresholds.none(),
-              true,
-              false,
+              /* inhibitOnFailure= */ true,
+              /* alpha= */ false,
               checks(allocation, backend, address, port.protocol(), target, way),
               List.of(),
               QUIET,
               backend.weight() == 0 ? AdminState.DRAIN : null,
               ObjectNames.isName(backend.name()) ? backend.name() : null,
-              null));
+              /* replacedWeight= */ null));
     }
     PoolPolicy.Nodes nodes =
         allocation.options().method() == Method.PODS
@@ -213,7 +215,15 @@ final class ServiceMapper {
     var policy = new PoolPolicy(Duration.ZERO, null, 0, List.of(), scope.tiers(), nodes);
     return new Servers(
         List.copyOf(servers.values()),
-        new VirtualServer.Pool(false, false, 1, 0, null, false, false, policy));
+        new VirtualServer.Pool(
+            /* alpha= */ false,
+            /* omega= */ false,
+            1,
+            0,
+            /* sorryServer= */ null,
+            /* sorryServerInhibit= */ false,
+            /* haSuspend= */ false,
+            policy));
   }
 
   private Forwarding forwarding(ServiceOptions options, int family, Protocol protocol) {
@@ -247,7 +257,15 @@ final class ServiceMapper {
       // Readiness comes by the API server, which may be gone when a pod dies.
       var to =
           new Checker.Connection(
-              address, target, null, 0, null, 0, SECOND, null, way.fullNat().tells());
+              address,
+              target,
+              /* bindAddress= */ null,
+              0,
+              /* bindInterface= */ null,
+              0,
+              SECOND,
+              /* through= */ null,
+              way.fullNat().tells());
       return protocol == Protocol.TCP ? List.of(new Checker.Tcp(to, pace)) : List.of();
     }
     // The Service's own check fails on a node whose pods are terminating.
@@ -261,6 +279,13 @@ final class ServiceMapper {
   private List<Checker> healthz(InetAddress node, int port) {
     var to = new Checker.Connection(node, port, null, 0, null, 0, SECOND);
     return List.of(
-        new Checker.Http(to, pace, null, null, Checker.HttpVersion.HTTP_1_1, true, healthz));
+        new Checker.Http(
+            to,
+            pace,
+            /* tls= */ null,
+            /* virtualHost= */ null,
+            Checker.HttpVersion.HTTP_1_1,
+            /* fastRecovery= */ true,
+            healthz));
   }
 }

@@ -64,7 +64,11 @@ final class MessageReader {
     private static final long serialVersionUID = 1;
 
     BrokenException() {
-      super("broken", null, false, false);
+      super(
+          "broken",
+          /* cause= */ null,
+          /* enableSuppression= */ false,
+          /* writableStackTrace= */ false);
     }
   }
 

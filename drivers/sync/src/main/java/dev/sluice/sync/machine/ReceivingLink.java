@@ -53,7 +53,8 @@ public final class ReceivingLink {
   private final LongAdder clashed = new LongAdder();
   private final MissingConnections missing;
   private volatile long director;
-  private volatile Contact contact = new Contact(false, null, null);
+  private volatile Contact contact =
+      new Contact(/* tried= */ false, /* summary= */ null, /* absence= */ null);
   private volatile boolean stopped;
   private volatile boolean itself;
 
@@ -287,7 +288,7 @@ public final class ReceivingLink {
       itself = false;
       director = receiver.director();
       status.stands(receiver.stage(), "");
-      publish(new Contact(true, null, null));
+      publish(new Contact(/* tried= */ true, /* summary= */ null, /* absence= */ null));
     } else if (attempt.message instanceof Message.Summary(var summary)) {
       publish(new Contact(true, summary, null));
       name = summary.name();

@@ -41,11 +41,11 @@ public final class HmacAssociation {
   /** The mode of {@code auth_hmac}. */
   public enum Mode {
     /** Signs, and drops what carries no trailer. */
-    ENFORCE(true, true),
+    ENFORCE(/* signs= */ true, /* demands= */ true),
     /** Signs, and accepts what carries none. */
-    PERMISSIVE(true, false),
+    PERMISSIVE(/* signs= */ true, /* demands= */ false),
     /** Does not sign; verifies where there is a trailer. */
-    RECEIVE_ONLY(false, false);
+    RECEIVE_ONLY(/* signs= */ false, /* demands= */ false);
 
     private final boolean signs;
     private final boolean demands;

@@ -130,7 +130,17 @@ final class Vmacs implements AutoCloseable {
     }
     for (String base : otherBases(instance.config())) {
       VirtualMac spec =
-          config != null ? config : new VirtualMac(null, null, null, true, true, false, null, null);
+          config != null
+              ? config
+              : new VirtualMac(
+                  /* name= */ null,
+                  /* mac= */ null,
+                  /* group= */ null,
+                  /* forAddresses= */ true,
+                  /* transmitOnBase= */ true,
+                  /* ipvlan= */ false,
+                  /* ipvlanAddress= */ null,
+                  /* ipvlanMode= */ null);
       names.put(base, choose(instance, spec, base, null, addressPrefix).name());
     }
     instance.devices(names);

@@ -56,12 +56,12 @@ public sealed interface Phase {
       this(
           downAtNanos,
           masterIntervalNanos,
-          null,
+          /* heard= */ null,
           Takeover.NONE,
           Delays.NONE,
           Punctuality.UNKNOWN,
-          null,
-          false);
+          /* bfdLoss= */ null,
+          /* steppedDown= */ false);
     }
 
     /** The router heard last; null: none. */
@@ -296,7 +296,16 @@ public sealed interface Phase {
 
     /** MASTER that has just sent its first advert. */
     Master(long sinceNanos, long advertAtNanos, Announcements announcements) {
-      this(sinceNanos, advertAtNanos, 1, announcements, false, false, null, null, Bids.NONE);
+      this(
+          sinceNanos,
+          advertAtNanos,
+          1,
+          announcements,
+          /* listening= */ false,
+          /* oversleptReported= */ false,
+          /* rival= */ null,
+          /* rogue= */ null,
+          Bids.NONE);
     }
 
     @Override
@@ -330,7 +339,15 @@ public sealed interface Phase {
     /** Sends nothing until then; the operator has been warned. */
     Master listeningUntil(long nanos) {
       return new Master(
-          sinceNanos, nanos, advertsSent, announcements, true, true, rival, rogue, bids);
+          sinceNanos,
+          nanos,
+          advertsSent,
+          announcements,
+          /* listening= */ true,
+          /* oversleptReported= */ true,
+          rival,
+          rogue,
+          bids);
     }
 
     Master advertAt(long nanos) {

@@ -51,14 +51,21 @@ public final class SubnetRoute {
             new RouteSpec(
                 "unicast",
                 new RouteSpec.Identity(6, KernelObject.TABLE_OF_DEVICE, subnet, null, 0, METRIC),
-                List.of(new RouteSpec.NextHop(null, object.device(), 1, false, null, "")),
-                null,
+                List.of(
+                    new RouteSpec.NextHop(
+                        /* gateway= */ null,
+                        object.device(),
+                        1,
+                        /* onLink= */ false,
+                        /* realms= */ null,
+                        "")),
+                /* source= */ null,
                 PROTOCOL,
                 0,
                 Map.of(),
                 "append",
-                true,
-                null)));
+                /* tracked= */ true,
+                /* trackGroup= */ null)));
   }
 
   /** The first address of a subnet. */

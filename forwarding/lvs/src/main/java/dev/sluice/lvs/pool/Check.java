@@ -30,7 +30,14 @@ record Check(
     /** An agent never has a verdict: only its report is kept. */
     static Said of(PoolInput.Verdict v) {
       return v.checker().isAgent()
-          ? new Said(false, true, false, null, "", false, v.report())
+          ? new Said(
+              /* decided= */ false,
+              /* up= */ true,
+              /* turning= */ false,
+              /* dynamicWeight= */ null,
+              "",
+              /* refusing= */ false,
+              v.report())
           : new Said(
               v.decided(),
               v.up(),

@@ -73,7 +73,17 @@ record Member(
     }
     RealKey key = new RealKey(config.address(), config.port());
     return new Member(
-        key, config, checks, nowNanos, nowNanos, nowNanos, WHOLE, null, null, Use.AS_CHECKED, null);
+        key,
+        config,
+        checks,
+        nowNanos,
+        nowNanos,
+        nowNanos,
+        WHOLE,
+        /* unusable= */ null,
+        /* probation= */ null,
+        Use.AS_CHECKED,
+        /* reported= */ null);
   }
 
   /** The member at the beginning of {@link SlowStart}, with a tenth of its weight. */

@@ -100,7 +100,8 @@ public final class ServicePool {
     for (RealServer r : config.realServers()) {
       members.add(Member.fresh(r, nowNanos));
     }
-    return new ServicePool(config, members, Quorum.NONE, false, false, nowNanos);
+    return new ServicePool(
+        config, members, Quorum.NONE, /* started= */ false, /* gone= */ false, nowNanos);
   }
 
   /** The configuration it follows. */
@@ -424,7 +425,10 @@ public final class ServicePool {
                 key(), after.key(), before.effectiveWeight(), after.effectiveWeight(), null));
       }
       if (!started) {
-        return new Step(new ServicePool(config, next, quorum, false, false, sinceNanos), events);
+        return new Step(
+            new ServicePool(
+                config, next, quorum, /* started= */ false, /* gone= */ false, sinceNanos),
+            events);
       }
       Step step = settle(config, next, events, false, nowNanos);
       boolean same =
@@ -525,9 +529,12 @@ public final class ServicePool {
         NodeChoice.apply(now, NewServers.releaseIfNeeded(now, weighed, nowNanos), events, nowNanos);
     List<Member> next = SlowStart.apply(now, members, chosen, nowNanos);
     Quorum settled = quorum.settle(now, next, initial, events);
-    var pool = new ServicePool(now, next, settled, true, false, sinceNanos);
+    var pool =
+        new ServicePool(now, next, settled, /* started= */ true, /* gone= */ false, sinceNanos);
     if (pool.state() != state() || !started) {
-      pool = new ServicePool(now, pool.members, settled, true, false, nowNanos);
+      pool =
+          new ServicePool(
+              now, pool.members, settled, /* started= */ true, /* gone= */ false, nowNanos);
     }
     return new Step(pool, events);
   }

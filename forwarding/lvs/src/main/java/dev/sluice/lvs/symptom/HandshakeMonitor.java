@@ -112,7 +112,14 @@ public final class HandshakeMonitor {
       long penaltyNanos,
       boolean lags) {
     static Server from(HandshakeTotals totals, HandshakeTotals all, long now) {
-      return new Server(HandshakeHistory.from(totals, all, now), totals, null, false, 0, 0, false);
+      return new Server(
+          HandshakeHistory.from(totals, all, now),
+          totals,
+          /* returned= */ null,
+          /* out= */ false,
+          0,
+          0,
+          /* lags= */ false);
     }
 
     /** Whether nothing that it did is still to be judged. */
@@ -166,7 +173,16 @@ public final class HandshakeMonitor {
     HandshakeTotals sum = all.marks().getLast().count();
     servers.forEach((real, s) -> {
       HandshakeHistory history = HandshakeHistory.from(s.seen, sum, now);
-      next.put(real, new Server(history, s.seen, null, false, 0, s.penaltyNanos, false));
+      next.put(
+          real,
+          new Server(
+              history,
+              s.seen,
+              /* returned= */ null,
+              /* out= */ false,
+              0,
+              s.penaltyNanos,
+              /* lags= */ false));
     });
     return new HandshakeMonitor(next, HandshakeHistory.from(sum, sum, now), share, signs, unused);
   }

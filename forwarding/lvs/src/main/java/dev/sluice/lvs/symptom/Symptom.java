@@ -153,7 +153,15 @@ public sealed interface Symptom {
 
     /** The same claim, of a machine that also has one of this machine's own addresses. */
     public AddressTaken byClone(InetAddress ownAddress) {
-      return new AddressTaken(vip, prefixLength, device, mac, null, false, false, ownAddress);
+      return new AddressTaken(
+          vip,
+          prefixLength,
+          device,
+          mac,
+          /* host= */ null,
+          /* server= */ false,
+          /* director= */ false,
+          ownAddress);
     }
 
     @Override

@@ -45,12 +45,16 @@ public final class DetachedPlane implements AutoCloseable {
 
   /** Loads the programs. */
   public static DetachedPlane open(Options options) {
-    return open(options, new XdpPlane.Setting(false, false, false));
+    return open(
+        options,
+        new XdpPlane.Setting(/* pinned= */ false, /* attached= */ false, /* testClock= */ false));
   }
 
   /** Loads the programs for a plane whose time is set by {@link #setClock}. */
   public static DetachedPlane withClock(Options options) {
-    return open(options, new XdpPlane.Setting(false, false, true));
+    return open(
+        options,
+        new XdpPlane.Setting(/* pinned= */ false, /* attached= */ false, /* testClock= */ true));
   }
 
   /**
@@ -58,7 +62,9 @@ public final class DetachedPlane implements AutoCloseable {
    * XdpPlane#remove} ends it.
    */
   public static DetachedPlane pinned(Options options) {
-    return open(options, new XdpPlane.Setting(true, false, false));
+    return open(
+        options,
+        new XdpPlane.Setting(/* pinned= */ true, /* attached= */ false, /* testClock= */ false));
   }
 
   static DetachedPlane open(Options options, XdpPlane.Setting setting) {

@@ -131,25 +131,25 @@ public final class PacketSender implements AutoCloseable {
    * @param bytes Ethernet, IP and TCP or UDP; a multiple of 8, from 64 (IPv6: 80) to 96
    */
   public void requests(byte[] bytes) {
-    write(bytes, false, false);
+    write(bytes, Traffic.REQUESTS);
   }
 
   /**
    * From now on sends requests to a program that puts a header in front, which is taken off again.
    */
   public void wrapped(byte[] bytes) {
-    write(bytes, false, true);
+    write(bytes, Traffic.TUNNELED_REQUESTS);
   }
 
   /** From now on sends requests to a program at XDP that answers them itself. */
   public void answered(byte[] bytes) {
-    write(bytes, false, false);
+    write(bytes, Traffic.REQUESTS);
     plan.set(JAVA_INT, Plan.TUNNEL, PacketSenderLayout.PLAN_REPLACED);
   }
 
   /** From now on sends a server's answers to the frame's destination and those after it. */
   public void answers(byte[] bytes) {
-    write(bytes, true, false);
+    write(bytes, Traffic.REPLIES);
   }
 
   /** Sends requests of IPv4, and records how each client's leaves for its server. */
@@ -170,7 +170,7 @@ public final class PacketSender implements AutoCloseable {
    * counts from their sequence numbers.
    */
   public void replies(byte[] bytes) {
-    write(bytes, true, false);
+    write(bytes, Traffic.REPLIES);
     plan.set(JAVA_INT, Plan.ANSWERS, PacketSenderLayout.PLAN_REPLIES);
   }
 
@@ -197,7 +197,16 @@ public final class PacketSender implements AutoCloseable {
     return returned;
   }
 
-  private void write(byte[] bytes, boolean answers, boolean tunnel) {
+  /** The kind of packets that the sender generates. */
+  private enum Traffic {
+    REQUESTS,
+    TUNNELED_REQUESTS,
+    REPLIES
+  }
+
+  private void write(byte[] bytes, Traffic traffic) {
+    boolean answers = traffic == Traffic.REPLIES;
+    boolean tunnel = traffic == Traffic.TUNNELED_REQUESTS;
     boolean ipv6 = bytes[12] == (byte) 0x86;
     MemorySegment.copy(bytes, 0, room, JAVA_BYTE, 0, bytes.length);
     frame = room.asSlice(0, bytes.length);

@@ -201,8 +201,8 @@ final class AdvertRule {
       case "continue" -> List.of();
       default -> // a program decides
           List.of(
-              new Verdict(Fate.ACCEPTED, "", true, false),
-              new Verdict(Fate.DROPPED, "", true, false));
+              new Verdict(Fate.ACCEPTED, "", /* leaves= */ true, /* certain= */ false),
+              new Verdict(Fate.DROPPED, "", /* leaves= */ true, /* certain= */ false));
     };
   }
 

@@ -53,7 +53,16 @@ public record NetworkContext(
       boolean neighbours,
       @Nullable String closed) {
     this(
-        director, router, client, neighbours, closed, false, null, null, null, ServerFacts.UNKNOWN);
+        director,
+        router,
+        client,
+        neighbours,
+        closed,
+        /* here= */ false,
+        /* encrypted= */ null,
+        /* exit= */ null,
+        /* reply= */ null,
+        ServerFacts.UNKNOWN);
   }
 
   /** This context with the result of probing the server. */
@@ -77,7 +86,16 @@ public record NetworkContext(
       if (there == null || !there.forwards()) {
         boolean here = there != null && there.local();
         return new NetworkContext(
-            null, null, client, false, closed, here, null, null, null, ServerFacts.UNKNOWN);
+            /* director= */ null,
+            /* router= */ null,
+            client,
+            /* neighbours= */ false,
+            closed,
+            here,
+            /* encrypted= */ null,
+            /* exit= */ null,
+            /* reply= */ null,
+            ServerFacts.UNKNOWN);
       }
       Route back = client == null ? null : routes.to(client).orElse(null);
       boolean neighbours =
@@ -108,7 +126,11 @@ public record NetworkContext(
           ServerFacts.UNKNOWN);
     } catch (SyscallException e) {
       return new NetworkContext(
-          null, null, client, false, closed); // a route that refuses leads nowhere
+          /* director= */ null,
+          /* router= */ null,
+          client,
+          /* neighbours= */ false,
+          closed); // a route that refuses leads nowhere
     }
   }
 

@@ -134,8 +134,8 @@ final class NotificationRules {
       case VrrpEvent.GroupStateChanged e -> changed(e);
       case VrrpEvent.InstanceStopped e when e.removed() -> removed(e);
       // The predecessor has run scripts and sent mails; readers of our new pipes know nothing yet.
-      case VrrpEvent.Resumed e -> instance(e.instance(), "MASTER", e.priority(), null, null, null);
-      case VrrpEvent.GroupResumed e -> group(e.group(), "MASTER", null, null, null);
+      case VrrpEvent.Resumed e -> instanceForPipes(e.instance(), "MASTER", e.priority());
+      case VrrpEvent.GroupResumed e -> groupForPipes(e.group(), "MASTER");
       case VrrpEvent.InstanceStopped e -> {
         NotifyScripts scripts = scriptsOf(e.instance());
         yield instance(e.instance(), "STOP", e.priority(), scripts.stop(), scripts.any(), null);
@@ -148,7 +148,7 @@ final class NotificationRules {
           switch (e.state()) {
             case MASTER, BACKUP ->
                 tellsPriority(e.instance())
-                    ? instance(e.instance(), e.state() + "_PRIORITY", e.to(), null, null, null)
+                    ? instanceForPipes(e.instance(), e.state() + "_PRIORITY", e.to())
                     : null;
             case INIT, FAULT -> null;
           };
@@ -263,6 +263,16 @@ final class NotificationRules {
     return config == null ? NotifyScripts.none() : config.notification().scripts();
   }
 
+  /** Returns a notification about an instance that runs no script and sends no mail. */
+  private static Notification instanceForPipes(String name, String state, int priority) {
+    return instance(name, state, priority, /* own= */ null, /* any= */ null, /* alert= */ null);
+  }
+
+  /** Returns a notification about a sync group that runs no script and sends no mail. */
+  private static Notification groupForPipes(String name, String state) {
+    return group(name, state, /* own= */ null, /* any= */ null, /* alert= */ null);
+  }
+
   private static Notification instance(
       String name,
       String word,
@@ -306,12 +316,12 @@ final class NotificationRules {
     List<Notification> all = new ArrayList<>();
     for (VrrpSnapshot.Instance i : states.instances()) {
       if (i.state() != VrrpState.INIT) {
-        all.add(instance(i.name(), i.state().name(), i.effectivePriority(), null, null, null));
+        all.add(instanceForPipes(i.name(), i.state().name(), i.effectivePriority()));
       }
     }
     for (VrrpSnapshot.Group g : states.groups()) {
       if (g.state() != VrrpState.INIT) {
-        all.add(group(g.name(), g.state().name(), null, null, null));
+        all.add(groupForPipes(g.name(), g.state().name()));
       }
     }
     return all;

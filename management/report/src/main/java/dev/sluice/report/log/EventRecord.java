@@ -49,6 +49,23 @@ public final class EventRecord {
       return new About(subject, null, null, null, cause);
     }
 
+    static About ofService(VirtualServer.Key service) {
+      return new About(null, service, null, null, null);
+    }
+
+    static About ofService(VirtualServer.Key service, String cause) {
+      return new About(null, service, null, null, cause);
+    }
+
+    static About ofServer(String server, VirtualServer.Key service) {
+      return new About(server, service, null, null, null);
+    }
+
+    /** Describes a subject that no longer exists, with the last state that it had. */
+    static About ended(String subject, Object before) {
+      return new About(subject, null, before, null, null);
+    }
+
     static About change(
         String subject, @Nullable Object before, Object after, @Nullable String cause) {
       return new About(subject, null, before, after, cause);
@@ -132,27 +149,23 @@ public final class EventRecord {
           new About(e.real().toString(), e.service(), "up", "paused", e.cause());
       case JournalEvent.RealResumed e ->
           new About(e.real().toString(), e.service(), "paused", "up", e.cause());
-      case JournalEvent.Redispatched e ->
-          new About(e.real().toString(), e.service(), null, null, null);
+      case JournalEvent.Redispatched e -> About.ofServer(e.real().toString(), e.service());
       case JournalEvent.Passive(var service, PassiveCheck.Finding finding, var _) ->
-          new About(
+          About.ofServer(
               switch (finding) {
                 case PassiveCheck.Finding.Silent e -> e.real().toString();
                 case PassiveCheck.Finding.Trial e -> e.real().toString();
               },
-              service,
-              null,
-              null,
-              null);
+              service);
       case JournalEvent.ProblemBegan(Problem p) ->
           About.change(p.subject().id(), null, p.severity().word(), p.summary());
       case JournalEvent.ProblemChanged(Severity from, Problem p) ->
           About.change(p.subject().id(), from.word(), p.severity().word(), p.summary());
       case JournalEvent.ProblemEnded(Problem p) ->
-          new About(p.subject().id(), null, p.severity().word(), null, null);
+          About.ended(p.subject().id(), p.severity().word());
       case JournalEvent.SignSeen e -> About.of(e.sign().subject(), e.sign().fact());
       case JournalEvent.SignGone e -> About.of(e.sign().subject());
-      case JournalEvent.Flood e -> new About(null, e.service(), null, null, null);
+      case JournalEvent.Flood e -> About.ofService(e.service());
       case JournalEvent.SynProxy e ->
           new About(null, e.service(), e.on() ? "off" : "on", e.on() ? "on" : "off", null);
       case JournalEvent.ConfigurationAccepted e ->
@@ -185,8 +198,8 @@ public final class EventRecord {
       case VrrpEvent.Resumed e -> About.change(e.instance(), null, "MASTER", e.cause());
       case VrrpEvent.GroupResumed e -> About.change(e.group(), null, "MASTER", null);
       case VrrpEvent.GroupStateChanged e -> About.change(e.group(), e.from(), e.to(), null);
-      case VrrpEvent.InstanceStopped e -> new About(e.instance(), null, e.from(), null, null);
-      case VrrpEvent.GroupStopped e -> new About(e.group(), null, e.from(), null, null);
+      case VrrpEvent.InstanceStopped e -> About.ended(e.instance(), e.from());
+      case VrrpEvent.GroupStopped e -> About.ended(e.group(), e.from());
       case VrrpEvent.InstancesRenamed _, VrrpEvent.GroupsRenamed _ -> About.DAEMON;
       case VrrpEvent.PriorityChanged e -> About.change(e.instance(), e.from(), e.to(), e.terms());
       case VrrpEvent.PacketRejected e -> About.of(e.instance(), e.text());
@@ -219,7 +232,11 @@ public final class EventRecord {
       case BfdEvent.AuthenticationFailed e -> About.of(e.party().name(), e.reason().meaning());
       case BfdEvent.PacketRejected e ->
           new About(
-              e.party() == null ? null : e.party().name(), null, null, null, e.reason().meaning());
+              e.party() == null ? null : e.party().name(),
+              /* service= */ null,
+              /* before= */ null,
+              /* after= */ null,
+              e.reason().meaning());
       case BfdEvent.SessionWaits e -> About.of(e.party().name(), e.reason());
       case BfdEvent.PortHeld _, BfdEvent.PortFree _, BfdEvent.Warning _ -> About.DAEMON;
     };
@@ -257,16 +274,17 @@ public final class EventRecord {
           new About(e.real().toString(), e.service(), null, DOWN, e.cause());
       case PoolEvent.WeightChanged e ->
           new About(e.real().toString(), e.service(), e.before(), e.after(), e.cause());
-      case PoolEvent.QuorumGained e -> new About(null, e.service(), null, UP, null);
+      case PoolEvent.QuorumGained e ->
+          new About(/* subject= */ null, e.service(), /* before= */ null, UP, /* cause= */ null);
       case PoolEvent.QuorumLost e -> new About(null, e.service(), null, DOWN, e.cause());
       case PoolEvent.SorryServerIn e ->
           new About(e.sorry().toString(), e.service(), null, UP, null);
       case PoolEvent.SorryServerOut e ->
           new About(e.sorry().toString(), e.service(), null, DOWN, null);
-      case PoolEvent.BorrowingBegan e -> new About(null, e.service(), null, null, e.own().text());
-      case PoolEvent.BorrowingEnded e -> new About(null, e.service(), null, null, e.own().text());
-      case PoolEvent.FailOpenBegan e -> new About(null, e.service(), null, null, null);
-      case PoolEvent.FailOpenEnded e -> new About(null, e.service(), null, null, null);
+      case PoolEvent.BorrowingBegan e -> About.ofService(e.service(), e.own().text());
+      case PoolEvent.BorrowingEnded e -> About.ofService(e.service(), e.own().text());
+      case PoolEvent.FailOpenBegan e -> About.ofService(e.service());
+      case PoolEvent.FailOpenEnded e -> About.ofService(e.service());
     };
   }
 }

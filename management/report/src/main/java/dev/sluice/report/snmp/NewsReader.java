@@ -106,7 +106,7 @@ final class NewsReader {
             .filter(PoolStatus.Real::alive)
             .forEach(real -> all.add(new News.Real(pool.key(), real.key(), false)));
       }
-      all.add(new News.Quorum(pool.key(), false, true));
+      all.add(new News.Quorum(pool.key(), /* met= */ false, /* ends= */ true));
     }
     return all;
   }
@@ -124,7 +124,8 @@ final class NewsReader {
     return switch (event) {
       case PoolEvent.RealUp e -> new News.Real(e.service(), e.real(), true);
       case PoolEvent.RealDown e -> new News.Real(e.service(), e.real(), false);
-      case PoolEvent.QuorumGained e -> new News.Quorum(e.service(), true, false);
+      case PoolEvent.QuorumGained e ->
+          new News.Quorum(e.service(), /* met= */ true, /* ends= */ false);
       case PoolEvent.QuorumLost e ->
           new News.Quorum(e.service(), false, e.cause().equals("stopping"));
       case PoolEvent.WeightChanged _,

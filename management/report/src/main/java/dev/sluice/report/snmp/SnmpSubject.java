@@ -109,14 +109,8 @@ public final class SnmpSubject implements Subject {
   public @Nullable String weight(
       VirtualServer.Key service, RealKey real, int weight, boolean tryOnly) {
     ServiceChange change =
-        new ServiceChange(
-            ServiceChange.Operation.SET,
-            service.toString(),
-            Addresses.endpoint(real.address(), real.port()),
-            weight,
-            null,
-            null,
-            null);
+        ServiceChange.setWeight(
+            service.toString(), Addresses.endpoint(real.address(), real.port()), weight);
     return changing
         .apply(new ServiceChanges(List.of(change), tryOnly, null, "SNMP", true))
         .refused();

@@ -44,7 +44,12 @@ record ObjectName(
     }
     Matcher mark = MARK.matcher(text);
     if (mark.matches()) {
-      return new ObjectName(null, ANY, null, Long.parseLong(mark.group(1)), null);
+      return new ObjectName(
+          /* address= */ null,
+          ANY,
+          /* protocol= */ null,
+          Long.parseLong(mark.group(1)),
+          /* name= */ null);
     }
     Matcher parts = ADDRESS.matcher(text);
     if (!parts.matches()) {

@@ -104,15 +104,15 @@ public record OverviewReports(
     directors.add(
         new Overview.Director(
             HostName.ofKernel(),
-            null,
-            true,
-            true,
-            null,
+            /* address= */ null,
+            /* here= */ true,
+            /* answers= */ true,
+            /* reason= */ null,
             status.vrrp().stream()
                 .map(v -> instance(v, excluded.getOrDefault(v.name(), List.of())))
                 .toList(),
-            null,
-            null,
+            /* awaySince= */ null,
+            /* state= */ null,
             cluster == null || cluster.self() == null ? null : cluster.self().site()));
     if (peers != null) {
       peers.peers().forEach(p -> directors.add(director(p)));
@@ -151,8 +151,8 @@ public record OverviewReports(
       return new Overview.Director(
           absence == null ? null : absence.name(),
           address,
-          false,
-          false,
+          /* here= */ false,
+          /* answers= */ false,
           reason.isEmpty()
               ? "it runs an older version of sluice, which does not report its state"
               : reason,
@@ -164,25 +164,25 @@ public record OverviewReports(
     return new Overview.Director(
         summary.name(),
         address,
-        false,
-        true,
-        null,
+        /* here= */ false,
+        /* answers= */ true,
+        /* reason= */ null,
         summary.routers().stream().map(OverviewReports::instance).toList(),
-        null,
+        /* awaySince= */ null,
         state,
         election);
   }
 
   private static Overview.Instance instance(DirectorSummary.Router r) {
     return new Overview.Instance(
-        null,
+        /* name= */ null,
         r.id(),
         InstanceState.valueOf(r.state().name()),
         r.priority(),
         r.addresses().stream().map(Addresses::text).toList(),
-        null,
-        null,
-        null);
+        /* since= */ null,
+        /* cause= */ null,
+        /* master= */ null);
   }
 
   private static Overview.Service service(ServiceSnapshot s, CalendarTime times) {

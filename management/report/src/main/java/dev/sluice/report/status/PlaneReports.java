@@ -30,7 +30,17 @@ final class PlaneReports {
       List<StatusReport.LocalPorts> localPorts) {
     if (plane == null) {
       return new StatusReport.Plane(
-          PlaneType.NONE, "none", false, List.of(), Map.of(), note, null, failed, null, null, null);
+          PlaneType.NONE,
+          "none",
+          /* adopted= */ false,
+          List.of(),
+          Map.of(),
+          note,
+          /* table= */ null,
+          failed,
+          /* localPorts= */ null,
+          /* reason= */ null,
+          /* untold= */ null);
     }
     Plane.Status status = plane.status();
     Plane.TableUse use = plane.tableUse();

@@ -76,16 +76,16 @@ final class SymptomReports {
     return new StatusReport.Symptom(
         e.kind(),
         vip,
-        null,
+        /* service= */ null,
         List.of(),
-        false,
+        /* nobody= */ false,
         since.toString(),
         e.fact(),
         e.likely(),
         e.proof(),
         e.remedy(),
         e.otherwise(),
-        null);
+        /* serviceName= */ null);
   }
 
   private static StatusReport.Symptom of(

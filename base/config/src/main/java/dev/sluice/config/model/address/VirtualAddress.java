@@ -54,7 +54,16 @@ public record VirtualAddress(
 
   /** A plain address with {@code no_track}. */
   public static VirtualAddress untracked(InetAddress address, int prefixLength) {
-    var flags = new Flags(false, false, false, false, false, false, false, false);
+    var flags =
+        new Flags(
+            /* noPrefixRoute= */ false,
+            /* home= */ false,
+            /* noDad= */ false,
+            /* manageTemporary= */ false,
+            /* autoJoin= */ false,
+            /* tracked= */ false,
+            /* useVmac= */ false,
+            /* lowPriority= */ false);
     return new VirtualAddress(
         address, prefixLength, Peer.none(), null, null, null, 0, flags, null, null);
   }

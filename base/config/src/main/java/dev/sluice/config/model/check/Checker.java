@@ -310,7 +310,7 @@ public sealed interface Checker {
       boolean verify) {
     /** Any certificate is accepted. */
     public Tls(boolean sni) {
-      this(sni, null, null, false);
+      this(sni, /* sniName= */ null, /* certificate= */ null, /* verify= */ false);
     }
   }
 
@@ -352,7 +352,14 @@ public sealed interface Checker {
     /** A URL without further criteria. */
     public Url(
         String path, @Nullable String digest, BitSet statusCodes, @Nullable String virtualHost) {
-      this(path, digest, statusCodes, virtualHost, null, false, null);
+      this(
+          path,
+          digest,
+          statusCodes,
+          virtualHost,
+          /* regex= */ null,
+          /* tlsCompliant= */ false,
+          /* ask= */ null);
     }
 
     public Url {

@@ -151,7 +151,9 @@ public final class RouteLine {
         old(word, "nexthop");
         InetAddress other = viaAddress();
         if (other != null) {
-          hops.add(new NextHop(other, null, 1, false, null, ""));
+          hops.add(
+              new NextHop(
+                  other, /* device= */ null, 1, /* onLink= */ false, /* realms= */ null, ""));
         }
       }
       case "from" -> from = prefix(args.require("an address"));

@@ -41,7 +41,7 @@ public final class GlobalLvsKeywords {
                   List.of("tcp 900 tcpfin 0 udp 2678400"),
                   List.of("tcp x", "tcp 2678401", "icmp 5")),
               GlobalLvsKeywords::timeouts)
-          .byDefault(new GlobalDefs.Timeouts(null, null, null))
+          .byDefault(new GlobalDefs.Timeouts(/* tcp= */ null, /* tcpFin= */ null, /* udp= */ null))
           .standard("the kernel's")
           .absentIsError()
           .meaning(

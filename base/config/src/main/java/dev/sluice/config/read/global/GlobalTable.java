@@ -34,7 +34,8 @@ public final class GlobalTable {
   }
 
   /** The settings of a file without this block. */
-  public static final GlobalDefs EMPTY = build(new Values(null), (_, _) -> null, false, false);
+  public static final GlobalDefs EMPTY =
+      build(new Values(null), (_, _) -> null, /* vrrpRuns= */ false, /* checkersRun= */ false);
 
   private GlobalTable() {}
 

@@ -160,7 +160,7 @@ final class LocalTraffic implements AutoCloseable {
   }
 
   void detachAll() {
-    reconcile(List::of, false, false);
+    reconcile(List::of, /* clients= */ false, /* servers= */ false);
   }
 
   /** Closes descriptors; what is pinned stays attached. */

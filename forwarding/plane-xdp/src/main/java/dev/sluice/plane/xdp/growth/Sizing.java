@@ -96,8 +96,8 @@ record Sizing(boolean ipvsOrder, boolean udpIsInactive, int connections, PlaneSp
         Options.MOST_SERVICES,
         Math.min(Options.MOST_REALS, mostReals),
         mostSlots,
-        true,
-        true);
+        /* fullNat= */ true,
+        /* ipv6= */ true);
   }
 
   /** The options of a plane of this size. */

@@ -161,7 +161,9 @@ public final class PlaneMaps implements AutoCloseable {
       Map<String, BpfMap> pinned, boolean testClock, BpfFs fs, Path directory, Set<Part> parts) {
     ProgramSource source =
         new ProgramSource(Machine.here(), KernelTables.areWhole(pinned), testClock);
-    PlaneMaps made = new PlaneMaps(pinned, new Programs(source, pinned), true, false);
+    PlaneMaps made =
+        new PlaneMaps(
+            pinned, new Programs(source, pinned), /* adopted= */ true, /* replaces= */ false);
     try {
       made.programs.pinnedIn(fs, directory);
       made.programs.adoptIpv6();

@@ -43,11 +43,29 @@ public record IpvsSysctls(
 
   /** The defaults, as operators expect them. */
   public static final IpvsSysctls SLUICE =
-      new IpvsSysctls(1, false, true, false, DAY, DAY, Defence.Settings.OFF, true, Set.of());
+      new IpvsSysctls(
+          1,
+          /* sloppyTcp= */ false,
+          /* expireNodestConn= */ true,
+          /* expireQuiescentTemplate= */ false,
+          DAY,
+          DAY,
+          Defence.Settings.OFF,
+          /* pmtuDisc= */ true,
+          Set.of());
 
   /** The kernel's defaults. */
   public static final IpvsSysctls IPVS =
-      new IpvsSysctls(1, false, false, false, DAY, DAY, Defence.Settings.OFF, true, Set.of());
+      new IpvsSysctls(
+          1,
+          /* sloppyTcp= */ false,
+          /* expireNodestConn= */ false,
+          /* expireQuiescentTemplate= */ false,
+          DAY,
+          DAY,
+          Defence.Settings.OFF,
+          /* pmtuDisc= */ true,
+          Set.of());
 
   /** Settings that are on or off; off is the kernel's default and ours. */
   public enum Switch {

@@ -85,8 +85,8 @@ public record Options(
         poolPicks,
         ringPicks,
         compatibility,
-        false,
-        true);
+        /* fullNat= */ false,
+        /* ipv6= */ true);
   }
 
   /** With room for full NAT, or without. */

@@ -19,7 +19,7 @@ public record PlaneSize(
 
   /** Without full NAT and IPv6. */
   public PlaneSize(int connections, int services, int reals, int slots) {
-    this(connections, services, reals, slots, false, false);
+    this(connections, services, reals, slots, /* fullNat= */ false, /* ipv6= */ false);
   }
 
   /** Whether there is no less of anything than in the other one. */

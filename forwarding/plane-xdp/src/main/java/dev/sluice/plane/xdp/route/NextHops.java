@@ -95,7 +95,16 @@ public final class NextHops implements AutoCloseable {
         @Nullable InetAddress gateway,
         @Nullable MacAddress mac,
         @Nullable MacAddress source) {
-      this(local, ifindex, gateway, mac, source, null, 0, false, false);
+      this(
+          local,
+          ifindex,
+          gateway,
+          mac,
+          source,
+          /* from= */ null,
+          0,
+          /* byTc= */ false,
+          /* ipsec= */ false);
     }
 
     boolean sameWay(Hop other) {

@@ -265,11 +265,14 @@ final class ConnectionChanges {
         way >= 0;
         way = withheld.nextSetBit(way + 1)) {
       withheld.clear(way);
-      visit(way, false, false);
+      visit(way, /* changed= */ false, /* copied= */ false);
     }
     double turnover = crowded ? (double) (opened - openedBefore) / capacity : 0;
     times.set(look & TIMES - 1, pair(opened, now));
-    revisits.advance(elapsed, turnover * REFRESHES, way -> visit(way, false, false));
+    revisits.advance(
+        elapsed,
+        turnover * REFRESHES,
+        way -> visit(way, /* changed= */ false, /* copied= */ false));
     complete = true;
     return look;
   }
@@ -284,7 +287,7 @@ final class ConnectionChanges {
           table, JAVA_LONG, (long) from * Layout.Conn.SIZE, entries, 0, words * count);
       for (int i = 0; i < count; i++) {
         if (entries[words * i + Layout.Conn.KEY / Long.BYTES] > 0) {
-          visit(from + i, true, false);
+          visit(from + i, /* changed= */ true, /* copied= */ false);
         }
       }
     }
