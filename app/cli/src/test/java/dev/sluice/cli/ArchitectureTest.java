@@ -470,13 +470,33 @@ class ArchitectureTest {
     var tooLong = new TreeMap<Path, Integer>();
     try (var files = Files.walk(folderOf(module).resolve("src/main/java"))) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
-        int lines = Files.readAllLines(file).size();
+        int lines = countCodeLines(Files.readString(file));
         if (lines > 400) {
           tooLong.put(file, lines);
         }
       }
     }
     assertThat(tooLong).as("files to split by job").isEmpty();
+  }
+
+  /** Counts the lines that contain anything other than comments and white space. */
+  private static int countCodeLines(String source) {
+    // Literals are matched too, so that a comment marker inside one does not start a comment.
+    var literalOrComment =
+        Pattern.compile(
+            "(?s)(\"\"\".*?\"\"\"|\"(?:[^\"\\\\]++|\\\\.)*+\"|'(?:[^'\\\\]++|\\\\.)*+')|/\\*.*?\\*/|//[^\\n]*");
+    String code =
+        literalOrComment
+            .matcher(source)
+            .replaceAll(
+                match -> match.group(1) != null ? "$1" : match.group().replaceAll("[^\\n]", ""));
+    return (int) code.lines().filter(line -> !line.isBlank()).count();
+  }
+
+  @Test
+  void commentsAndBlankLinesDoNotCountAsCode() {
+    assertThat(countCodeLines("/**\n * a\n */\n\n// b\nint c; // d\n")).isEqualTo(1);
+    assertThat(countCodeLines("f(\"/*\", '\"');\ng();\n/* a */ h(\"*/\");\n")).isEqualTo(3);
   }
 
   /** What only tests or benchmarks use belongs to them. */

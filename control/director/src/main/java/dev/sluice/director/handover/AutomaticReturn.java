@@ -19,131 +19,180 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Ends {@code drain director --until-restart}: orders the undrain until it is not refused. */
+/**
+ * Ends a {@code drain director --until-restart} after the daemon has restarted, by issuing {@code
+ * undrain director} on the operator's behalf.
+ *
+ * <p>The command passes through {@link Handover} and is subject to the same rules as an operator's.
+ * If it is refused, this class reports a problem and retries every few seconds. {@link Handover}
+ * owns the instance and calls it on the core thread.
+ */
 public final class AutomaticReturn {
-  /** Nobody waits for its answer. */
-  static final long NUMBER = Long.MIN_VALUE;
+  /** The command number that marks the automatic undrain. No client waits for its response. */
+  static final long COMMAND_NUMBER = Long.MIN_VALUE;
 
-  /** Each attempt has the peers send all their services, and keeps other orders waiting. */
-  private static final long RETRY_NANOS = 5 * Moment.SECOND;
+  /**
+   * Retries are spaced out, because each one makes the peers send full health reports and delays
+   * other commands.
+   */
+  private static final long RETRY_INTERVAL_NANOS = 5 * Moment.SECOND;
 
-  private final Situation now;
+  private final Situation context;
 
-  /** Null: there is nothing to end. */
-  private @Nullable Set<String> instances;
+  /** The names of the VRRP instances to undrain, or null if no undrain is pending. */
+  private @Nullable Set<String> pendingInstances;
 
-  private long dueAt;
-  private long firstTriedAt = Moment.NEVER;
+  private long nextAttemptAt;
+  private long firstAttemptAt = Moment.NEVER;
+
+  /**
+   * Whether the current attempt uses {@code --force}, and so covers only groups with a degraded
+   * master.
+   */
   private boolean forced;
-  private @Nullable String refusal;
 
-  AutomaticReturn(Situation now) {
-    this.now = now;
+  private @Nullable String lastRefusal;
+
+  AutomaticReturn(Situation context) {
+    this.context = context;
   }
 
-  /** Takes what the daemon before has handed over. */
+  /** Reads from the previous daemon's stored state which instances have to be undrained. */
   public void on(Input.Restored restored) {
-    instances = restored.returning();
+    pendingInstances = restored.returning();
   }
 
-  /** An order is carried out. An operator's drain or undrain takes the place of this one. */
-  void onStart(Input.@Nullable Ordered started) {
-    if (started != null && started.order() instanceof Order.DrainDirector) {
-      refusal = null;
-      // A forced return may leave other groups behind.
-      if (started.number() != NUMBER || !forced) {
+  /**
+   * Records that a handover has been accepted. Any accepted drain or undrain of this director,
+   * including an operator's, ends the pending undrain.
+   *
+   * @param command the command that started the handover, or null if there is none
+   */
+  void onHandoverStarted(Input.@Nullable Ordered command) {
+    if (command != null && command.order() instanceof Order.DrainDirector) {
+      lastRefusal = null;
+      // A forced attempt covers only some groups, so the undrain stays pending for the others.
+      if (command.number() != COMMAND_NUMBER || !forced) {
         cancel();
       }
     }
   }
 
   private void cancel() {
-    instances = null;
-    refusal = null;
+    pendingInstances = null;
+    lastRefusal = null;
   }
 
   boolean isPending() {
-    return instances != null;
-  }
-
-  boolean isDue(Moment time) {
-    if (instances == null || time.nanos() < dueAt || !now.instances().isCurrent()) {
-      return false;
-    }
-    forced = false;
-    List<Group> groups = groups();
-    if (groups.isEmpty() && now.drains().directorSince() == null) {
-      cancel();
-      return false;
-    }
-    return now.readiness().hasCaughtUp()
-        && groups.stream()
-            .flatMap(group -> group.members().stream())
-            .allMatch(AutomaticReturn::hasListened);
-  }
-
-  /** After a refusal, a master that a tracker has lowered is relieved by force. */
-  Input.Ordered order(Moment time) {
-    dueAt = time.nanos() + RETRY_NANOS;
-    firstTriedAt = Math.min(firstTriedAt, time.nanos());
-    forced = refusal != null && groups().stream().anyMatch(this::hasLoweredMaster);
-    return new Input.Ordered(
-        NUMBER,
-        new Order.DrainDirector(
-            new DirectorOrder(true, forced, true, false, "the restarted daemon")));
+    return pendingInstances != null;
   }
 
   /**
-   * As after any other start, a server that another site sees differently gets {@code sync_wait}.
+   * Resets the previous attempt, and cancels the undrain if nothing is drained any longer. Call
+   * this before {@link #isDue}.
    */
-  Verdict judge(Inquiry inquiry, DirectorOrder order, Moment time) {
-    Verdict verdict = new DirectorRules(now, inquiry, order, groups()).judge();
-    boolean patient = !forced && time.nanos() - firstTriedAt < now.peers().syncWait().toNanos();
-    if (patient && verdict instanceof Verdict.Go) {
-      for (Peer peer : now.peers().all()) {
-        Set<InetAddress> shared = new HashSet<>(now.announced());
+  void prepareAttempt(Moment now) {
+    if (mayAttempt(now)) {
+      forced = false;
+      if (returningGroups().isEmpty() && context.drains().directorSince() == null) {
+        cancel();
+      }
+    }
+  }
+
+  /**
+   * Returns whether the restarted director knows enough about the cluster to attempt the undrain.
+   */
+  boolean isDue(Moment now) {
+    return mayAttempt(now)
+        && context.readiness().hasCaughtUp()
+        && returningGroups().stream()
+            .flatMap(group -> group.members().stream())
+            .allMatch(AutomaticReturn::knowsMasterOrIsFaulty);
+  }
+
+  private boolean mayAttempt(Moment now) {
+    return isPending() && now.nanos() >= nextAttemptAt && context.instances().isCurrent();
+  }
+
+  /**
+   * Starts an attempt and returns its command. After a refusal, the command is forced if a tracker
+   * has reduced the current master's priority.
+   */
+  Input.Ordered startAttempt(Moment now) {
+    nextAttemptAt = now.nanos() + RETRY_INTERVAL_NANOS;
+    firstAttemptAt = Math.min(firstAttemptAt, now.nanos());
+    forced = lastRefusal != null && returningGroups().stream().anyMatch(this::hasDegradedMaster);
+    var undrain =
+        new DirectorOrder(
+            /* back= */ true,
+            forced,
+            /* waits= */ true,
+            /* dryRun= */ false,
+            "the restarted daemon");
+    return new Input.Ordered(COMMAND_NUMBER, new Order.DrainDirector(undrain));
+  }
+
+  /**
+   * Evaluates the undrain like an operator's, with one addition. As after any other start, an
+   * announcement is delayed for up to {@code sync_wait} while a peer that announces the same
+   * address sees a server in a different state.
+   */
+  HandoverDecision evaluate(HealthReports reports, DirectorOrder command, Moment now) {
+    HandoverDecision decision =
+        new DirectorDrainRules(context, reports, command, returningGroups()).evaluate();
+    boolean withinSyncWait =
+        !forced && now.nanos() - firstAttemptAt < context.peers().syncWait().toNanos();
+    if (withinSyncWait && decision instanceof HandoverDecision.Proceed) {
+      for (Peer peer : context.peers().all()) {
+        Set<InetAddress> shared = new HashSet<>(context.announcedAddresses());
         shared.retainAll(peer.summary() == null ? Set.of() : peer.summary().announced());
         List<Difference> delays =
-            MoveRule.ANNOUNCE.objections(inquiry.compare(peer, null, shared)).delays();
+            MoveRule.ANNOUNCE.blockers(reports.compare(Node.of(peer), Node.LOCAL, shared)).delays();
         if (!shared.isEmpty() && !delays.isEmpty()) {
-          return new Verdict.Wait(DirectorRules.refused(delays.getFirst().text()));
+          return new HandoverDecision.Wait(DrainDecisions.refuse(delays.getFirst().text()));
         }
       }
     }
-    return verdict;
+    return decision;
   }
 
-  private boolean hasLoweredMaster(Group group) {
-    return group.members().stream().anyMatch(now.instances().masters()::isLowered);
+  private boolean hasDegradedMaster(InstanceGroup group) {
+    return group.members().stream().anyMatch(context.instances().masters()::isLowered);
   }
 
-  /** Only then is it known whose clients it would take. */
-  private static boolean hasListened(Instance instance) {
+  /** Until an instance knows its master, it is unknown whose clients the undrain would take. */
+  private static boolean knowsMasterOrIsFaulty(Instance instance) {
     return instance.master() != null || instance.state() == VrrpState.FAULT;
   }
 
-  /** The groups that come back; any other one stays on standby. */
-  private List<Group> groups() {
-    Set<String> names = Objects.requireNonNullElse(instances, Set.of());
-    return now.groups().stream()
-        .filter(group -> group.standsBack() && !Collections.disjoint(group.names(), names))
-        .filter(group -> !forced || hasLoweredMaster(group))
+  /** Returns the groups that the current attempt undrains. All other groups stay on standby. */
+  private List<InstanceGroup> returningGroups() {
+    Set<String> names = Objects.requireNonNullElse(pendingInstances, Set.of());
+    return context.groups().stream()
+        .filter(group -> group.isOnStandby() && !Collections.disjoint(group.names(), names))
+        .filter(group -> !forced || hasDegradedMaster(group))
         .toList();
   }
 
-  /** An attempt has been refused. */
-  void refused(Order.Outcome outcome, Moment time) {
-    dueAt = time.nanos() + RETRY_NANOS;
-    refusal = outcome instanceof Order.Drained(DirectorAnswer answer) ? answer.reason() : null;
+  /** Records why an attempt was refused, and schedules the next one. */
+  void onRefused(Order.Outcome outcome, Moment now) {
+    nextAttemptAt = now.nanos() + RETRY_INTERVAL_NANOS;
+    lastRefusal =
+        outcome instanceof Order.Drained(DirectorAnswer response) ? response.reason() : null;
   }
 
-  /** Why this director is still on standby. */
+  /**
+   * Returns a problem that explains why this director is still on standby, if the last attempt was
+   * refused.
+   */
   public List<Problem> problems() {
-    return refusal == null
+    return lastRefusal == null
         ? List.of()
         : List.of(
             ProblemCode.DIRECTOR_UNFIT.of(
                 Subject.DIRECTOR,
-                "'undrain director' after the restart is refused, and is tried again: " + refusal));
+                "'undrain director' after the restart is refused, and is tried again: "
+                    + lastRefusal));
   }
 }

@@ -1,49 +1,69 @@
 package dev.sluice.director.handover;
 
 /**
- * Something that clients would lose by a move, or that is not known yet.
+ * One thing that clients would lose by moving to another director (the successor), or one fact
+ * about the move that is not known yet. {@link DirectorComparison} finds differences, and {@link
+ * MoveRule} decides by their kind whether they block a move.
  *
- * @param text a sentence part that names the director
- * @param remedy to follow the text, with its punctuation
+ * @param text a clause for the operator that describes the difference and names the director
+ * @param remedy the advice that follows the text, including its leading punctuation
  */
 record Difference(Kind kind, String text, String remedy) {
-  static final String SEE_STATUS = "; 'sluice status' on that director says why";
+  static final String DEFAULT_REMEDY = "; 'sluice status' on that director says why";
 
-  /** What {@link MoveRule} tells apart. A service works if it is forwarded and has its quorum. */
+  /**
+   * The categories that a {@link MoveRule} distinguishes. A service is <em>working</em> if it is
+   * forwarded and has its quorum.
+   */
   enum Kind {
     /** The successor cannot forward a working service. */
     FORWARDING,
-    /** It lacks a working service, or its address. */
+    /** The successor lacks a working service, or the service's address. */
     SERVICE,
-    /** It has no quorum in a working service, or none of those servers has passed its checks. */
+    /**
+     * The successor has no quorum in a working service, or none of the service's servers has passed
+     * its checks there.
+     */
     QUORUM,
-    /** Not one service works there. */
-    EVERYTHING,
-    /** Some clients of a service would fail: a server is down, missing, extra or unchecked. */
+    /** No service at all works at the successor. */
+    ALL_SERVICES,
+    /**
+     * Some clients of a service would fail, because a server is down, missing, additional or
+     * unchecked at the successor.
+     */
     SERVER,
-    /** The same for a server with connections, between two sites. Each may have its own servers. */
+    /**
+     * Like {@link #SERVER}, for a server with connections in a move between two sites. It is a
+     * separate kind because each site may have its own servers.
+     */
     REMOTE_SERVER,
-    /** Its file lacks a rollout, whose change the services need not show. */
+    /**
+     * The successor's configuration has missed a rollout, whose change need not be visible in the
+     * services.
+     */
     REVISION,
-    /** It lacks connections, as sync lags or its table is full. */
+    /** The successor lacks connections, because sync lags or its connection table is full. */
     CONNECTIONS,
-    /** A program that serves the clients is down there. */
+    /** A tracked program that serves the clients is down at the successor. */
     PROGRAM,
-    /** It cannot move a floating address. */
+    /** The successor cannot move a floating address through its provider's API. */
     FLOATING,
-    /** An operator has drained it. */
+    /** An operator has drained the successor. */
     DRAINED,
-    /** It is on standby after its own switchover. */
+    /** The successor is on standby after its own switchover. */
     STANDBY,
-    /** A tracker has lowered its priority. */
-    LOWERED,
-    /** Unknown: one of the two has not reported its services yet. */
+    /** A tracker has reduced the successor's VRRP priority. */
+    DEGRADED,
+    /** One of the two directors has not sent its health report yet, so the losses are unknown. */
     NO_REPORT,
-    /** Unknown: a server that both have is unchecked there, or in another state. That may pass. */
-    DOUBT
+    /**
+     * A server that both directors have is unchecked or in a different state at the successor. The
+     * next checks may resolve this.
+     */
+    UNSETTLED
   }
 
   Difference(Kind kind, String text) {
-    this(kind, text, SEE_STATUS);
+    this(kind, text, DEFAULT_REMEDY);
   }
 }

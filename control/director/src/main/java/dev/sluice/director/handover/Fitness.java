@@ -28,264 +28,331 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds back the moves that nobody orders, a preemption and the start of an announcement, for as
- * long as their {@link MoveRule} objects.
+ * The preemption guard, which the manual calls the fitness test. It keeps this director from taking
+ * clients away from a peer that serves them better.
  *
- * <p>It asks the peers for their services for as long as it wants one of their addresses. VRRP is
- * only told to leave a living master in place, so no other takeover is delayed.
+ * <p>Two kinds of takeover happen without a command: a VRRP backup preempts the master, and a
+ * director starts to announce an address. Each is a {@link TakeoverClaim}. For as long as it has a
+ * claim, the guard requests health reports from the peers, compares them with the local state, and
+ * puts a hold on the instance or the announcement while the claim's {@link MoveRule} finds
+ * blockers. For example, a restarted director with the higher priority stays BACKUP while it cannot
+ * reach servers that the master uses.
+ *
+ * <p>A hold only makes VRRP leave a live master in place, so it never delays the takeover from a
+ * dead one. The director calls {@link #reconcile} in each round, on the core thread.
  */
 public final class Fitness {
-  /** Peers count their connections only for a new question. */
-  private static final long ASK_AGAIN_NANOS = 15 * Moment.SECOND;
+  /**
+   * The request is renewed at this interval, because peers count their connections only for a new
+   * request.
+   */
+  private static final long REQUEST_INTERVAL_NANOS = 15 * Moment.SECOND;
 
-  /** First checks and a reload of all directors take a moment, which is no problem. */
-  private static final long PATIENCE_NANOS = 5 * Moment.SECOND;
+  /**
+   * A claim counts as a problem only after it has been stopped for this long. First checks, and a
+   * reload of all directors, cause brief differences.
+   */
+  private static final long GRACE_PERIOD_NANOS = 5 * Moment.SECOND;
 
-  /** A daemon that restarts in place keeps its routes, and is back in sync within this time. */
-  private static final long RESTART_NANOS = 30 * Moment.SECOND;
+  /**
+   * A peer whose daemon restarts in place keeps its routes, and is back in sync within this time.
+   */
+  private static final long PEER_RESTART_TIMEOUT_NANOS = 30 * Moment.SECOND;
 
-  /** A master out of contact may have stopped serving, and cannot give way without sync. */
-  private static final long OUTDATED_NANOS = 120 * Moment.SECOND;
+  /**
+   * Older reports are discarded. A master that is out of contact may have stopped serving, and
+   * cannot step down without sync.
+   */
+  private static final long MAX_REPORT_AGE_NANOS = 120 * Moment.SECOND;
 
-  private final Situation now;
-  private final CopyProgress copies;
-  private final boolean forwards;
-  private long questions;
-  private long question;
-  private long askedAt;
+  private final Situation context;
+  private final SnapshotProgress snapshots;
+  private final boolean forwardingEnabled;
+  private long lastRequestId;
 
-  /** The last answer of each peer. It outlasts the link, which a restart in place breaks. */
-  private final Map<InetAddress, Answer> answers = new HashMap<>();
+  /** The ID of the open health request, or 0 if there is none. */
+  private long requestId;
 
-  private @Nullable Basis basis;
-  private Map<Claim, Judged> claims = Map.of();
-  private final Map<Subject, Long> unfitSince = new HashMap<>();
+  private long requestedAt;
+
+  /**
+   * The last health report of each peer. It is kept when the sync link breaks, as it does during a
+   * restart in place.
+   */
+  private final Map<InetAddress, ReceivedReport> lastReports = new HashMap<>();
+
+  private @Nullable EvaluationInputs lastInputs;
+  private Map<TakeoverClaim, Evaluation> evaluations = Map.of();
+
+  /** The time since which each instance or address has had a stopped claim. */
+  private final Map<Subject, Long> stoppedSince = new HashMap<>();
+
   private List<Problem> problems = List.of();
 
-  private record Answer(Peer peer, long nanos) {}
+  /**
+   * A peer's state, including its health report, and the last time at which that report was
+   * current.
+   */
+  private record ReceivedReport(Peer peer, long nanos) {}
 
-  /** {@code since}: when the kinds of its objections last changed. */
-  private record Judged(Objections objections, long since) {}
-
-  /** What {@link #claims} was computed from. */
-  private record Basis(
-      long services,
-      long returned,
-      KnownRevisions revisions,
-      List<Claim> claims,
-      List<Heard> peers) {}
-
-  private record Heard(
-      @Nullable DirectorSummary answer, boolean current, @Nullable String shortfall) {}
+  /** The blockers of a claim, and the time at which their kinds last changed. */
+  private record Evaluation(MoveBlockers blockers, long since) {}
 
   /**
-   * Begins without a question.
-   *
-   * @param seed as for {@link Handover}
+   * Everything that {@link #evaluations} depends on. The claims are evaluated again only when this
+   * changes.
    */
-  public Fitness(Situation now, Options options, long seed) {
-    this.now = now;
-    this.copies = new CopyProgress(now.peers());
-    this.forwards = options.services() && options.plane() != Options.PlanePolicy.NEVER;
-    this.questions = seed ^ Long.MIN_VALUE;
+  private record EvaluationInputs(
+      long servicesVersion,
+      long returnedNanos,
+      KnownRevisions revisions,
+      List<TakeoverClaim> claims,
+      List<PeerInputs> peers) {}
+
+  /** One peer's part of {@link EvaluationInputs}. */
+  private record PeerInputs(
+      @Nullable DirectorSummary report, boolean current, @Nullable String syncShortfall) {}
+
+  /**
+   * Creates a guard with no open request.
+   *
+   * @param seed the seed that {@link Handover} gets. The guard flips its top bit, so that their
+   *     request IDs differ
+   */
+  public Fitness(Situation context, Options options, long seed) {
+    this.context = context;
+    this.snapshots = new SnapshotProgress(context.peers());
+    this.forwardingEnabled = options.services() && options.plane() != Options.PlanePolicy.NEVER;
+    this.lastRequestId = seed ^ Long.MIN_VALUE;
   }
 
   /**
-   * Holds back what would fail clients; the director's tick of each second is soon enough for the
-   * time limits.
+   * Evaluates the current claims and holds back those that would harm clients. The guard has no
+   * deadline of its own, because the director's tick of one second is precise enough for its
+   * timeouts.
    *
-   * @param asked a handover's question, which the peers hear in place of ours; 0: none
+   * @param handoverRequestId the ID of a handover's health request, which the peers receive in
+   *     place of the guard's, or 0 if there is none
    */
-  public void reconcile(long asked, Moment time) {
-    copies.update(time);
-    boolean runs = forwards && now.peers().runs();
-    List<Claim> wanted = runs ? withSilentPeers(Claim.all(now), time) : List.of();
-    // An order may bring addresses here, too.
-    boolean blind = now.services().suspendsChecks() && (!wanted.isEmpty() || asked != 0);
-    boolean adopts = blind || now.services().wantsVerdicts();
-    boolean asks = !wanted.isEmpty() || (runs && (adopts || FloatingRules.needsAnswers(now)));
-    if (!asks && question == 0) {
+  public void reconcile(long handoverRequestId, Moment now) {
+    snapshots.update(now);
+    boolean enabled = forwardingEnabled && context.peers().runs();
+    List<TakeoverClaim> claims =
+        enabled ? withClaimsOnSilentPeers(TakeoverClaim.findAll(context), now) : List.of();
+    // A director whose checks are suspended needs the peers' check results before addresses come
+    // here, whether by a claim or by a command.
+    boolean lacksCheckResults =
+        context.services().suspendsChecks() && (!claims.isEmpty() || handoverRequestId != 0);
+    boolean adoptsCheckResults = lacksCheckResults || context.services().wantsVerdicts();
+    boolean needsReports =
+        !claims.isEmpty()
+            || (enabled && (adoptsCheckResults || FloatingRules.needsHealthReports(context)));
+    if (!needsReports && requestId == 0) {
       return;
     }
-    listen(asked != 0 ? asked : question, time);
-    ask(asks, time);
-    if (claims.isEmpty() && !wanted.isEmpty()) {
-      now.services().tryPresumed();
+    collectReports(handoverRequestId != 0 ? handoverRequestId : requestId, now);
+    updateRequest(needsReports, now);
+    if (evaluations.isEmpty() && !claims.isEmpty()) {
+      context.services().tryPresumed();
     }
-    List<Heard> heard =
-        now.peers().all().stream()
-            .map(peer -> new Heard(answer(peer), isAnswering(peer), peer.taking().shortfall()))
+    List<PeerInputs> peers =
+        context.peers().all().stream()
+            .map(peer ->
+                new PeerInputs(lastReport(peer), isReportCurrent(peer), peer.taking().shortfall()))
             .toList();
-    var next =
-        new Basis(
-            now.services().version(),
-            now.services().returnedNanos(),
-            now.revisions().known(),
-            wanted,
-            heard);
-    if (!next.equals(basis)) {
-      basis = next;
-      if (adopts) {
-        now.services().adoptVerdicts(servedInOurSite(), blind);
+    var inputs =
+        new EvaluationInputs(
+            context.services().version(),
+            context.services().returnedNanos(),
+            context.revisions().known(),
+            claims,
+            peers);
+    if (!inputs.equals(lastInputs)) {
+      lastInputs = inputs;
+      if (adoptsCheckResults) {
+        context.services().adoptVerdicts(servicesServedBySitePeers(), lacksCheckResults);
       }
-      compare(wanted, time);
+      evaluate(claims, now);
     }
-    holdBack(time);
+    publishHolds(now);
   }
 
-  /** A silent peer may only be restarting. If it is dead, the route of last resort serves. */
-  private List<Claim> withSilentPeers(List<Claim> found, Moment time) {
-    Set<Claim> all = new LinkedHashSet<>(found);
-    claims.forEach((claim, judged) -> {
-      Answer last = answers.get(claim.peer());
+  /**
+   * Adds the stopped announcement claims whose peer has recently fallen silent, because that peer
+   * may only be restarting. Keeping the claim is safe if the peer is dead: the local route exists
+   * as a last resort, and attracts the clients.
+   */
+  private List<TakeoverClaim> withClaimsOnSilentPeers(List<TakeoverClaim> current, Moment now) {
+    Set<TakeoverClaim> claims = new LinkedHashSet<>(current);
+    evaluations.forEach((claim, evaluation) -> {
+      ReceivedReport last = lastReports.get(claim.peer());
       if (claim.group() == null
-          && !judged.objections.stops().isEmpty()
-          && hasLasted(claim, time)
+          && !evaluation.blockers.stops().isEmpty()
+          && isPastGracePeriod(claim, now)
           && last != null
-          && time.nanos() - last.nanos < RESTART_NANOS
-          && !isSettled(claim.peer())) {
-        all.add(claim);
+          && now.nanos() - last.nanos < PEER_RESTART_TIMEOUT_NANOS
+          && !isInSync(claim.peer())) {
+        claims.add(claim);
       }
     });
-    return all.stream().filter(claim -> now.peer(claim.peer()).isPresent()).toList();
+    return claims.stream().filter(claim -> context.findPeer(claim.peer()).isPresent()).toList();
   }
 
-  private boolean isSettled(InetAddress address) {
-    return now.peer(address).filter(peer -> peer.taking().stage() == Stage.IN_STEP).isPresent();
+  private boolean isInSync(InetAddress address) {
+    return context
+        .findPeer(address)
+        .filter(peer -> peer.taking().stage() == Stage.IN_STEP)
+        .isPresent();
   }
 
-  private @Nullable DirectorSummary answer(Peer peer) {
-    Answer last = answers.get(peer.address());
+  private @Nullable DirectorSummary lastReport(Peer peer) {
+    ReceivedReport last = lastReports.get(peer.address());
     return last == null ? null : last.peer.summary();
   }
 
-  /** Whether its last answer is what it says now. */
-  private boolean isAnswering(Peer peer) {
-    Answer last = answers.get(peer.address());
+  /** Returns whether the stored report still matches the peer's current state. */
+  private boolean isReportCurrent(Peer peer) {
+    ReceivedReport last = lastReports.get(peer.address());
     return last != null && last.peer.equals(peer);
   }
 
-  private void listen(long number, Moment time) {
-    for (Peer peer : now.peers().all()) {
-      // One that is not in step may still be loading its plane.
-      if (Inquiry.questionsAnsweredBy(peer).contains(number)
+  /** Stores the reports that respond to the given request, and discards those that are too old. */
+  private void collectReports(long expectedRequestId, Moment now) {
+    for (Peer peer : context.peers().all()) {
+      // A peer that is not in sync may still be loading its data plane, so its report is ignored.
+      if (HealthReports.requestsServedBy(peer).contains(expectedRequestId)
           && peer.taking().stage() == Stage.IN_STEP) {
-        answers.put(peer.address(), new Answer(peer, time.nanos()));
+        lastReports.put(peer.address(), new ReceivedReport(peer, now.nanos()));
       }
     }
-    answers.values().removeIf(last -> time.nanos() - last.nanos >= OUTDATED_NANOS);
+    lastReports.values().removeIf(last -> now.nanos() - last.nanos >= MAX_REPORT_AGE_NANOS);
   }
 
-  private void ask(boolean asks, Moment time) {
-    if (!asks) {
-      question = 0;
-      answers.clear();
-    } else if (question == 0 || time.nanos() - askedAt >= ASK_AGAIN_NANOS) {
-      questions = questions == -1 ? 1 : questions + 1;
-      question = questions;
-      askedAt = time.nanos();
+  /** Opens, renews or closes the health request. */
+  private void updateRequest(boolean needsReports, Moment now) {
+    if (!needsReports) {
+      requestId = 0;
+      lastReports.clear();
+    } else if (requestId == 0 || now.nanos() - requestedAt >= REQUEST_INTERVAL_NANOS) {
+      lastRequestId = HealthReports.nextRequestId(lastRequestId);
+      requestId = lastRequestId;
+      requestedAt = now.nanos();
     }
   }
 
-  /** The services whose clients go to a peer. One of another site may well reach other servers. */
-  private List<Service> servedInOurSite() {
+  /**
+   * Returns the services whose clients go to a peer in this site. Peers in other sites are
+   * excluded, because they may reach different servers.
+   */
+  private List<Service> servicesServedBySitePeers() {
     List<Service> served = new ArrayList<>();
-    for (Peer peer : now.peers().all()) {
-      DirectorSummary its = isAnswering(peer) ? peer.summary() : null;
-      if (its != null
-          && its.health() != null
-          && Objects.equals(its.site(), now.drains().siteName())) {
-        Set<InetAddress> addresses = new HashSet<>(its.announced());
-        now.groups().stream()
+    for (Peer peer : context.peers().all()) {
+      DirectorSummary summary = isReportCurrent(peer) ? peer.summary() : null;
+      if (summary != null
+          && summary.health() != null
+          && Objects.equals(summary.site(), context.drains().siteName())) {
+        Set<InetAddress> addresses = new HashSet<>(summary.announced());
+        context.groups().stream()
             .filter(group -> group.isMasteredBy(peer))
             .forEach(group -> addresses.addAll(group.addresses()));
-        Predicate<VirtualServer.Key> moves = now.servicesOf(addresses);
-        its.health().services().stream()
-            .filter(service -> service.forwarded() && moves.test(service.key()))
+        Predicate<VirtualServer.Key> servedByPeer = context.servicesOf(addresses);
+        summary.health().services().stream()
+            .filter(service -> service.forwarded() && servedByPeer.test(service.key()))
             .forEach(served::add);
       }
     }
     return served;
   }
 
-  private void compare(List<Claim> wanted, Moment time) {
-    var inquiry = new Inquiry(now, this::answer);
-    Map<Claim, Judged> next = new LinkedHashMap<>();
-    for (Claim claim : wanted) {
-      Objections found = claim.objections(inquiry, now.peer(claim.peer()).orElseThrow());
-      Judged last = claims.get(claim);
-      boolean same = last != null && last.objections.kinds().equals(found.kinds());
-      next.put(claim, new Judged(found, last != null && same ? last.since : time.nanos()));
+  private void evaluate(List<TakeoverClaim> claims, Moment now) {
+    var reports = new HealthReports(context, this::lastReport);
+    Map<TakeoverClaim, Evaluation> next = new LinkedHashMap<>();
+    for (TakeoverClaim claim : claims) {
+      MoveBlockers blockers = claim.blockers(reports, context.findPeer(claim.peer()).orElseThrow());
+      Evaluation last = evaluations.get(claim);
+      boolean sameKinds = last != null && last.blockers.kinds().equals(blockers.kinds());
+      next.put(
+          claim, new Evaluation(blockers, last != null && sameKinds ? last.since : now.nanos()));
     }
-    claims = next;
+    evaluations = next;
   }
 
-  private void holdBack(Moment time) {
-    Map<String, String> instances = new HashMap<>();
-    Map<InetAddress, Condition> addresses = new HashMap<>();
-    Set<Subject> unfit = new HashSet<>();
+  /** Turns the evaluations into holds on instances and announcements, and into problems. */
+  private void publishHolds(Moment now) {
+    Map<String, String> instanceHolds = new HashMap<>();
+    Map<InetAddress, Condition> addressHolds = new HashMap<>();
+    Set<Subject> stoppedSubjects = new HashSet<>();
     problems = new ArrayList<>();
-    claims.forEach((claim, judged) -> {
-      boolean stopped = !judged.objections.stops().isEmpty();
+    evaluations.forEach((claim, evaluation) -> {
+      boolean stopped = !evaluation.blockers.stops().isEmpty();
       if (stopped) {
-        unfit.add(claim.subject());
-        unfitSince.putIfAbsent(claim.subject(), time.nanos());
+        stoppedSubjects.add(claim.subject());
+        stoppedSince.putIfAbsent(claim.subject(), now.nanos());
       }
-      Condition why = stopped ? stop(claim, judged, time) : delay(claim, judged, time);
-      Group group = claim.group();
-      if (why != null && group == null) {
-        addresses.putIfAbsent(claim.address(), why);
-      } else if (why != null && group != null) {
-        group.names().forEach(name -> instances.put(name, why.text()));
-        // A degraded announcement, and an instance that cannot forward, are problems of their own.
-        if (why.effect() == Condition.Effect.WEAKENS && !now.cannotForward(group)) {
-          String master = now.peer(claim.peer()).orElseThrow().label();
+      Condition hold =
+          stopped ? holdForStop(claim, evaluation, now) : holdForDelay(claim, evaluation, now);
+      InstanceGroup group = claim.group();
+      if (hold != null && group == null) {
+        addressHolds.putIfAbsent(claim.announcedAddress(), hold);
+      } else if (hold != null && group != null) {
+        group.names().forEach(name -> instanceHolds.put(name, hold.text()));
+        // A degraded announcement, and an instance that cannot forward, raise their own problems.
+        if (hold.effect() == Condition.Effect.WEAKENS && !context.cannotForward(group)) {
+          String master = context.findPeer(claim.peer()).orElseThrow().label();
           String summary =
               "%s does not preempt %s: %s"
-                  .formatted(String.join(", ", group.names()), master, why.text());
-          problems.add(ProblemCode.DIRECTOR_UNFIT.of(claim.subject(), summary, why.remedy()));
+                  .formatted(String.join(", ", group.names()), master, hold.text());
+          problems.add(ProblemCode.DIRECTOR_UNFIT.of(claim.subject(), summary, hold.remedy()));
         }
       }
     });
-    unfitSince.keySet().retainAll(unfit);
-    now.instances().holdBack(instances);
-    now.announcements().holdBack(addresses);
+    stoppedSince.keySet().retainAll(stoppedSubjects);
+    context.instances().holdBack(instanceHolds);
+    context.announcements().holdBack(addressHolds);
   }
 
-  private Condition stop(Claim claim, Judged judged, Moment time) {
-    // Then the route is there as a last resort, should the peer die. To wait would not stop the
-    // hold_up of a route that is there already.
-    boolean lasts =
-        hasLasted(claim, time)
-            || (claim.group() == null && now.announcements().hasRoute(claim.address()));
+  /** Returns the hold for a claim that a blocker stops. */
+  private Condition holdForStop(TakeoverClaim claim, Evaluation evaluation, Moment now) {
+    // After the grace period, an address is announced with a weaker route, as a last resort in case
+    // the peer dies. An existing route is weakened at once, because merely waiting would not stop
+    // its hold_up timer.
+    boolean weakens =
+        isPastGracePeriod(claim, now)
+            || (claim.group() == null
+                && context.announcements().hasRoute(claim.announcedAddress()));
     return new Condition(
         "fitness",
-        lasts ? Condition.Effect.WEAKENS : Condition.Effect.WAITS,
-        judged.objections.text(),
-        remedy(claim, judged));
+        weakens ? Condition.Effect.WEAKENS : Condition.Effect.WAITS,
+        evaluation.blockers.text(),
+        remedy(claim, evaluation));
   }
 
-  private String remedy(Claim claim, Judged judged) {
-    KnownRevisions.OfDirector ahead = now.peer(claim.peer()).map(now.revisions()::of).orElse(null);
-    if (ahead != null && judged.objections.has(Kind.REVISION)) {
-      return "run '" + ahead.command() + "' here";
+  private String remedy(TakeoverClaim claim, Evaluation evaluation) {
+    KnownRevisions.OfDirector peerRevision =
+        context.findPeer(claim.peer()).map(context.revisions()::of).orElse(null);
+    if (peerRevision != null && evaluation.blockers.has(Kind.REVISION)) {
+      return "run '" + peerRevision.command() + "' here";
     }
-    return judged.objections.has(Kind.CONNECTIONS)
+    return evaluation.blockers.has(Kind.CONNECTIONS)
         ? "fix the connection_sync problem that 'sluice status' shows"
         : ProblemCode.DIRECTOR_UNFIT.remedy();
   }
 
-  /** Null: the claim need not wait any longer. */
-  private @Nullable Condition delay(Claim claim, Judged judged, Moment time) {
+  /**
+   * Returns the hold for a claim that nothing stops but that still has to wait, or null if the
+   * takeover may happen.
+   */
+  private @Nullable Condition holdForDelay(TakeoverClaim claim, Evaluation evaluation, Moment now) {
     String peer = Addresses.text(claim.peer());
-    List<Difference> delays = judged.objections.delays();
+    List<Difference> delays = evaluation.blockers.delays();
     String text;
-    // A peer answers only between rounds, so the wait goes on after the last page.
-    if (copies.isRecent(claim, time)
-        && !(isSettled(claim.peer()) && answers.containsKey(claim.peer()))) {
+    // A peer sends its report only between rounds of sync, so the wait continues after the last
+    // page of the snapshot until the report has arrived.
+    if (snapshots.hasAdvancedRecently(claim, now)
+        && !(isInSync(claim.peer()) && lastReports.containsKey(claim.peer()))) {
       text = "the connections of " + peer + " are still being copied";
     } else if (delays.isEmpty()
-        || time.nanos() - judged.since >= now.peers().syncWait().toNanos()) {
+        || now.nanos() - evaluation.since >= context.peers().syncWait().toNanos()) {
       return null;
     } else if (delays.getFirst().kind() == Kind.NO_REPORT) {
       text = "the services of " + peer + " have not been compared with ours yet";
@@ -295,16 +362,17 @@ public final class Fitness {
     return new Condition("fitness", Condition.Effect.WAITS, text);
   }
 
-  private boolean hasLasted(Claim claim, Moment time) {
-    return time.nanos() - unfitSince.getOrDefault(claim.subject(), time.nanos()) >= PATIENCE_NANOS;
+  private boolean isPastGracePeriod(TakeoverClaim claim, Moment now) {
+    return now.nanos() - stoppedSince.getOrDefault(claim.subject(), now.nanos())
+        >= GRACE_PERIOD_NANOS;
   }
 
-  /** The question that the peers are to answer; 0: none. */
+  /** Returns the ID of the health request to publish to the peers, or 0 if no report is needed. */
   public long question() {
-    return question;
+    return requestId;
   }
 
-  /** The instances that stay BACKUP because they would fail clients. */
+  /** Returns a problem for each group that stays BACKUP because preempting would harm clients. */
   public List<Problem> problems() {
     return problems;
   }

@@ -4,6 +4,8 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.director.floating.GroupAddresses;
+import dev.sluice.director.handover.HandoverPlan.Direction;
+import dev.sluice.director.handover.HandoverPlan.PreparePeers;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
@@ -16,125 +18,153 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the role of MASTER where the provider can deliver the clients: who may preempt, who gives
- * way, and how long a former master serves, also one that stops. None of it needs connection sync.
+ * Keeps the VRRP master on a director to which the hosting provider can route the floating
+ * addresses. A floating address moves by a call to the provider's API instead of by gratuitous ARP,
+ * so winning the election is not enough to receive its clients.
+ *
+ * <p>This class decides which instances must not preempt, when a master steps down because the
+ * provider refuses it, and how long a former or stopping master keeps serving. None of this
+ * requires connection sync. The director and {@link Handover} call it on the core thread.
  */
 public final class FloatingRules {
-  private final Situation now;
+  private final Situation context;
   private final StopRules stop;
-  private boolean offeredForStop;
 
-  /** Connects the parts. */
-  public FloatingRules(Situation now, StopRules stop) {
-    this.now = now;
+  /** Whether the single handover of a stop has been planned, or was found unnecessary. */
+  private boolean stopHandoverPlanned;
+
+  public FloatingRules(Situation context, StopRules stop) {
+    this.context = context;
     this.stop = stop;
   }
 
-  /** Tells {@code Instances} which must not preempt, and which addresses a former master keeps. */
+  /**
+   * Passes to {@code Instances} which instances must not preempt, and which addresses a former
+   * master keeps in the kernel.
+   */
   public void publishHolds() {
-    List<String> floating = now.floating().instances();
-    if (floating.isEmpty() && !stop.isRequested()) {
-      now.instances().holdForProviders(Map.of(), Set.of());
+    List<String> floatingInstances = context.floating().instances();
+    if (floatingInstances.isEmpty() && !stop.isRequested()) {
+      context.instances().holdForProviders(Map.of(), Set.of());
       return;
     }
-    Map<String, String> reasons = new HashMap<>();
-    Set<InetAddress> kept = new HashSet<>();
-    // VRRP may not have reported these yet.
-    floating.forEach(name -> holdBack(List.of(name), reasons));
-    for (Group group : now.groups()) {
-      holdBack(group.names(), reasons);
-      addresses(group).kept(group.addresses().stream()).forEach(kept::add);
+    Map<String, String> holds = new HashMap<>();
+    Set<InetAddress> keptAddresses = new HashSet<>();
+    // The groups below contain only instances that VRRP has reported, which these may not be yet.
+    floatingInstances.forEach(name -> addHolds(List.of(name), holds));
+    for (InstanceGroup group : context.groups()) {
+      addHolds(group.names(), holds);
+      floatingAddresses(group).kept(group.addresses().stream()).forEach(keptAddresses::add);
     }
-    now.instances().holdForProviders(reasons, kept);
+    context.instances().holdForProviders(holds, keptAddresses);
   }
 
-  private void holdBack(List<String> names, Map<String, String> reasons) {
-    String why =
-        stop.isRequested() ? "this daemon is stopping" : now.floating().of(names).obstacle();
-    if (why != null) {
-      names.forEach(name -> reasons.put(name, why));
+  private void addHolds(List<String> instanceNames, Map<String, String> holds) {
+    String reason =
+        stop.isRequested()
+            ? "this daemon is stopping"
+            : context.floating().of(instanceNames).obstacle();
+    if (reason != null) {
+      instanceNames.forEach(name -> holds.put(name, reason));
     }
   }
 
-  private GroupAddresses addresses(Group group) {
-    return now.floating().of(group.names());
+  private GroupAddresses floatingAddresses(InstanceGroup group) {
+    return context.floating().of(group.names());
   }
 
-  /** The handover that begins now; null: none. */
-  @Nullable Plan plan() {
-    if (offeredForStop
-        || now.floating().instances().isEmpty()
-        || !now.instances().isCurrent()
-        || now.groups().stream().anyMatch(Group::isOffering)) {
+  /**
+   * Returns the plan for masters that have to resign because the provider refuses them or the
+   * daemon stops, or null if none has to. The resignation is recorded as attempted, so the caller
+   * must carry out the plan.
+   */
+  @Nullable HandoverPlan takeDuePlan() {
+    if (stopHandoverPlanned
+        || context.floating().instances().isEmpty()
+        || !context.instances().isCurrent()
+        || context.groups().stream().anyMatch(InstanceGroup::isResigning)) {
       return null;
     }
-    offeredForStop = stop.isRequested();
-    List<Group> leaving =
-        now.groups().stream()
-            .filter(Group::hasMaster)
-            .filter(group -> offeredForStop ? addresses(group).delayStop() : givesWay(group))
+    stopHandoverPlanned = stop.isRequested();
+    List<InstanceGroup> leaving =
+        context.groups().stream()
+            .filter(InstanceGroup::hasMaster)
+            .filter(group ->
+                stopHandoverPlanned ? floatingAddresses(group).delayStop() : shouldStepDown(group))
             .toList();
     if (leaving.isEmpty()) {
       return null;
     }
-    if (!offeredForStop) {
-      leaving.forEach(group -> addresses(group).onOffered());
+    if (!stopHandoverPlanned) {
+      leaving.forEach(group -> floatingAddresses(group).onOffered());
     }
-    // The address owner leaves only on an order.
-    Plan.Direction direction =
-        leaving.stream().anyMatch(Group::hasOwner) ? Plan.Direction.LEAVE : Plan.Direction.GIVE_WAY;
-    return new Plan(
-        direction,
-        new Plan.Followers(now.heard(), false),
-        leaving,
-        leaving,
-        new Plan.NoDrain(),
-        null,
-        List.of());
+    // The address owner (priority 255) never steps down, so it must leave as if by a command.
+    Direction direction =
+        leaving.stream().anyMatch(InstanceGroup::hasAddressOwner)
+            ? Direction.LEAVE
+            : Direction.STEP_DOWN;
+    return HandoverPlan.automatic(
+        direction, PreparePeers.bestEffort(context.reportingPeers()), leaving);
   }
 
-  /** Without sync, the offer itself finds out whether a backup lives. */
-  private boolean givesWay(Group group) {
-    return addresses(group).isOfferDue()
-        && !group.hasOwner()
-        && (!now.peers().runs() || hasSuccessor(group));
+  /**
+   * Without connection sync no successor is known, and only resigning shows whether a backup is
+   * alive.
+   */
+  private boolean shouldStepDown(InstanceGroup group) {
+    return floatingAddresses(group).isOfferDue()
+        && !group.hasAddressOwner()
+        && (!context.peers().runs() || hasSuitableSuccessor(group));
   }
 
-  /** Clients may still come here, so a backup that would fail them all is not worth a guess. */
-  private boolean hasSuccessor(Group group) {
-    Peer backup = now.ableSuccessor(group);
-    var anyAnswer =
-        new Inquiry(
-            now, peer -> Inquiry.questionsAnsweredBy(peer).isEmpty() ? null : peer.summary());
+  /**
+   * Returns whether a backup can take over. If the provider has named no other holder of the
+   * addresses, clients may still arrive here. In that case a backup that would fail all of them
+   * does not count.
+   */
+  private boolean hasSuitableSuccessor(InstanceGroup group) {
+    Peer backup = context.forwardingSuccessor(group);
+    HealthReports reports = HealthReports.forAnyRequest(context);
     return backup != null
-        && (!addresses(group).isOfferAGuess()
-            || MoveRule.PROVIDER_REFUSES.allows(anyAnswer.compare(null, backup, group), true));
+        && (!floatingAddresses(group).isOfferAGuess()
+            || MoveRule.PROVIDER_REFUSES.allows(
+                reports.compare(Node.LOCAL, Node.of(backup), group)));
   }
 
-  /** Whether an offer depends on the peers' services, for which {@link Fitness} then asks. */
-  static boolean needsAnswers(Situation now) {
-    return !now.floating().instances().isEmpty()
-        && now.groups().stream()
-            .anyMatch(group -> now.floating().of(group.names()).isOfferAGuess());
+  /**
+   * Returns whether stepping down depends on the peers' health reports, which {@link Fitness} then
+   * requests.
+   */
+  static boolean needsHealthReports(Situation context) {
+    return !context.floating().instances().isEmpty()
+        && context.groups().stream()
+            .anyMatch(group -> context.floating().of(group.names()).isOfferAGuess());
   }
 
-  /** For a stop: whether the addresses have moved, or nobody takes them. */
+  /**
+   * Returns whether a stop need not wait for the provider any longer, because the addresses have
+   * moved or no director takes them.
+   */
   public boolean haveLeft() {
-    return now.floating().instances().isEmpty() || (offeredForStop && !now.floating().isLeaving());
+    return context.floating().instances().isEmpty()
+        || (stopHandoverPlanned && !context.floating().isLeaving());
   }
 
-  /** The instances that stay BACKUP because they cannot move an address. */
+  /**
+   * Returns a problem for each group that stays BACKUP because it cannot move a floating address.
+   */
   public List<Problem> problems() {
-    List<Problem> all = new ArrayList<>();
-    for (Group group : now.floating().instances().isEmpty() ? List.<Group>of() : now.groups()) {
-      Diagnosis fault = addresses(group).fault();
-      if (fault != null && group.members().stream().anyMatch(now.instances()::wouldPreempt)) {
-        all.add(
+    List<Problem> problems = new ArrayList<>();
+    for (InstanceGroup group :
+        context.floating().instances().isEmpty() ? List.<InstanceGroup>of() : context.groups()) {
+      Diagnosis fault = floatingAddresses(group).fault();
+      if (fault != null && group.members().stream().anyMatch(context.instances()::wouldPreempt)) {
+        problems.add(
             ProblemCode.DIRECTOR_UNFIT.of(
                 Subject.of(Subject.Kind.INSTANCE, group.first().name()),
                 fault.prefixed(String.join(", ", group.names()) + " does not preempt: ")));
       }
     }
-    return all;
+    return problems;
   }
 }

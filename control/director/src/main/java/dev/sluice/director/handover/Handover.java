@@ -5,12 +5,13 @@ import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.cluster.Contest;
 import dev.sluice.director.cluster.MaglevTables;
-import dev.sluice.director.handover.Stage.Confirming;
-import dev.sluice.director.handover.Stage.Emptying;
-import dev.sluice.director.handover.Stage.Flushing;
-import dev.sluice.director.handover.Stage.Judging;
-import dev.sluice.director.handover.Stage.Moving;
-import dev.sluice.director.handover.Stage.Preparing;
+import dev.sluice.director.handover.HandoverPlan.PreparePeers;
+import dev.sluice.director.handover.HandoverStage.Confirming;
+import dev.sluice.director.handover.HandoverStage.Emptying;
+import dev.sluice.director.handover.HandoverStage.Evaluating;
+import dev.sluice.director.handover.HandoverStage.Flushing;
+import dev.sluice.director.handover.HandoverStage.Moving;
+import dev.sluice.director.handover.HandoverStage.Preparing;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
@@ -32,365 +33,456 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves addresses between directors without losing a connection: for {@code switchover}, {@code
- * drain director}, {@code drain site}, the way back, a master that gives way, and a stop. One at a
- * time, each through the same {@link Stage}s; what a stage asks for is done before the next one
- * looks.
+ * The state machine that moves VIPs between directors without losing connections. It carries out
+ * {@code switchover}, {@code drain director}, {@code drain site} and their reversals, a master's
+ * stepping down, and the handover of a stop.
+ *
+ * <p>One handover runs at a time, and further commands wait in a queue. Each passes through these
+ * {@link HandoverStage}s, and skips those that it does not need:
+ *
+ * <pre>
+ * idle, Evaluating, Preparing, Flushing, Moving, Confirming, Emptying, idle
+ * </pre>
+ *
+ * <p>A refusal ends the handover in Evaluating or Preparing, and Flushing returns to Evaluating if
+ * the successor may have changed. The director calls {@link #reconcile} on the core thread. Each
+ * call advances by at most one stage, so that the effects of a stage are carried out before the
+ * next stage examines their results.
  */
 public final class Handover {
-  /** How long the peers may take to answer, to prepare, or to confirm. */
+  /** How long the peers may take to send a health report, to prepare, or to confirm. */
   public static final long PEER_NANOS = 3 * Moment.SECOND;
 
-  /** Beyond the time that VRRP itself gives a successor. */
-  private static final long VRRP_NANOS = 10 * Moment.SECOND;
+  /**
+   * How long a move may take in addition to the five advert intervals that VRRP gives a successor.
+   */
+  private static final long MOVE_TIMEOUT_MARGIN_NANOS = 10 * Moment.SECOND;
 
-  /** Routers that still send clients by then have no other route, or ignore the class. */
-  private static final int EMPTYING_SECONDS = 15;
+  /**
+   * Routers that still send clients here after this time have no other route, or ignore the route's
+   * class.
+   */
+  private static final int EMPTYING_TIMEOUT_SECONDS = 15;
 
-  private final Situation now;
+  private final Situation context;
   private final MaglevTables tables;
   private final PlaneLoader loader;
-  private final GiveWay giveWay;
-  private final AutomaticReturn afterRestart;
+  private final StepDownPolicy stepDown;
+  private final AutomaticReturn automaticUndrain;
   private final FloatingRules floating;
   private final StopRules stop;
   private final Outbox out;
+  private final HandoverNotices notices = new HandoverNotices();
   private final Queue<Input.Ordered> queue = new ArrayDeque<>();
-  private long questions;
-  private @Nullable Stage stage;
+  private long lastRequestId;
 
-  /** The order of the present stage; null: there is none, or this director gives way or stops. */
-  private Input.@Nullable Ordered ordered;
-
-  private final MoveReasons reasons = new MoveReasons();
-
-  private boolean advanced;
-  private long lingersUntil;
-  private long followedAt = Long.MIN_VALUE;
-  private boolean lingers;
+  /** The stage of the running handover, or null while idle. */
+  private @Nullable HandoverStage stage;
 
   /**
-   * Begins without an order.
+   * The command being carried out. It is null while idle and during a handover without a command,
+   * such as stepping down or a stop.
+   */
+  private Input.@Nullable Ordered command;
+
+  /** Whether the last round changed the stage, in which case the next round is due at once. */
+  private boolean stageChanged;
+
+  /**
+   * The earliest time of the next move. By then, all other routers have seen an advert of ours
+   * after our return.
+   */
+  private long nextMoveAllowedAt = Long.MIN_VALUE;
+
+  /**
+   * Whether the peers are kept prepared although the handover has ended, because packets may still
+   * arrive at either director.
+   */
+  private boolean lingering;
+
+  private long lingerUntil;
+
+  /**
+   * Creates an idle state machine.
    *
-   * @param seed of the numbers of questions, which no other director's may have
+   * @param seed the start of the IDs of health requests, which must differ from those of all other
+   *     directors
    */
   public Handover(
-      Situation now,
+      Situation context,
       MaglevTables tables,
       PlaneLoader loader,
       FloatingRules floating,
       StopRules stop,
       long seed,
       Outbox out) {
-    this.now = now;
+    this.context = context;
     this.tables = tables;
     this.loader = loader;
-    this.giveWay = new GiveWay(now);
-    this.afterRestart = new AutomaticReturn(now);
+    this.stepDown = new StepDownPolicy(context);
+    this.automaticUndrain = new AutomaticReturn(context);
     this.floating = floating;
     this.stop = stop;
-    this.questions = seed;
+    this.lastRequestId = seed;
     this.out = out;
   }
 
-  /** Queues an order. */
-  public void on(Input.Ordered order) {
-    queue.add(order);
+  /** Queues an operator's command. Its response is sent as an effect when the handover ends. */
+  public void on(Input.Ordered newCommand) {
+    queue.add(newCommand);
   }
 
-  /** The daemon stops: no order is carried out any more. */
+  /** Abandons the running handover and fails all commands, because the daemon is stopping. */
   public void abort() {
-
-    answer(Order.Failed.STOPS);
-    queue.forEach(order -> out.add(new Effect.Answer(order.number(), Order.Failed.STOPS)));
+    respond(Order.Failed.STOPS);
+    queue.forEach(queued -> out.add(new Effect.Answer(queued.number(), Order.Failed.STOPS)));
     queue.clear();
     stage = null;
   }
 
   /**
-   * Takes the next step, if its time has come.
+   * Starts a handover if one is due, or advances the running one.
    *
-   * @param told whether the peers hear that this director hands over, for whatever reason
+   * @param handoverPublished whether the peers currently see this director as handing over, for any
+   *     reason
    */
-  public void reconcile(boolean told, Moment time) {
-    giveWay.observe(time);
-    Stage before = stage;
+  public void reconcile(boolean handoverPublished, Moment now) {
+    stepDown.update(now);
+    HandoverStage previous = stage;
     stage =
-        switch (before) {
-          case null -> begin(time);
-          case Judging s -> judge(s, time);
-          case Preparing s -> prepare(s, time);
-          case Flushing s -> flush(s, time);
-          case Moving s -> move(s, time);
-          case Confirming s -> confirm(s, time);
-          case Emptying s -> empty(s, time);
+        switch (previous) {
+          case null -> startNext(now);
+          case Evaluating s -> evaluate(s, now);
+          case Preparing s -> awaitPreparation(s, now);
+          case Flushing s -> awaitFlush(s, now);
+          case Moving s -> awaitMove(s, now);
+          case Confirming s -> awaitConfirmation(s, now);
+          case Emptying s -> awaitEmpty(s, now);
         };
-    advanced = !Objects.equals(stage, before);
-    reasons.reconcile(
-        () -> stage != null || !now.instances().isCurrent() || now.isOffering(), time);
-    now.instances().explainMoves(reasons.forVrrp(now.peers().ofElection()));
-    // With --no-wait and a long advert_int, the offer outlasts the command.
-    if (lingers && now.isOffering()) {
-      lingersUntil = time.nanos() + Contest.FOLLOWING_NANOS;
+    stageChanged = !Objects.equals(stage, previous);
+    notices.expire(
+        () -> stage != null || !context.instances().isCurrent() || context.isResigning(), now);
+    context.instances().explainMoves(notices.plannedMove(context.peers().ofElection()));
+    // With --no-wait and a long advert_int, the resignation outlasts the command.
+    if (lingering && context.isResigning()) {
+      lingerUntil = now.nanos() + Contest.FOLLOWING_NANOS;
     }
-    // If the last handover ended during a question, the answers would still say "follows".
-    lingers = time.nanos() < lingersUntil || (told && stage instanceof Judging);
+    // Lingering must not end while a health request is open. The reports would still show the peers
+    // as prepared, although they no longer are.
+    lingering = now.nanos() < lingerUntil || (handoverPublished && stage instanceof Evaluating);
   }
 
-  private @Nullable Stage begin(Moment time) {
-    if (stop.advance(time)) {
-      return inquire(time);
+  /**
+   * Starts the most urgent handover, or returns null if none is due. A stop comes first, then
+   * floating addresses, a failed tracked program, commands, and stepping down.
+   */
+  private @Nullable HandoverStage startNext(Moment now) {
+    stop.onHandoverIdle(now);
+    if (stop.isPreparing()) {
+      return requestHealthReports(now);
     }
-    Plan forProvider = floating.plan();
-    if (forProvider != null || stop.isRequested()) {
-      return forProvider == null ? null : start(forProvider, time);
+    HandoverPlan floatingPlan = floating.takeDuePlan();
+    if (floatingPlan != null || stop.isRequested()) {
+      return floatingPlan == null ? null : startPlan(floatingPlan, now);
     }
-    Plan relief = Programs.relief(now);
-    if (relief != null) {
-      return start(relief, time);
+    HandoverPlan programPlan = Programs.planReturnFromStandby(context);
+    if (programPlan != null) {
+      return startPlan(programPlan, now);
     }
-    if (queue.isEmpty()
-        && afterRestart.isPending()
-        && !now.isOffering()
-        && afterRestart.isDue(time)) {
-      queue.add(afterRestart.order(time));
+    if (queue.isEmpty() && automaticUndrain.isPending() && !context.isResigning()) {
+      automaticUndrain.prepareAttempt(now);
+      if (automaticUndrain.isDue(now)) {
+        queue.add(automaticUndrain.startAttempt(now));
+      }
     }
-    boolean due = giveWay.isDue(time) || !queue.isEmpty();
-    if (!due || now.isOffering()) {
+    stepDown.prepareAttempt(now);
+    boolean due = stepDown.isDue() || !queue.isEmpty();
+    if (!due || context.isResigning()) {
       return null;
     }
-    ordered = queue.poll();
-    return inquire(time);
+    command = queue.poll();
+    return requestHealthReports(now);
   }
 
-  private Stage inquire(Moment time) {
-    now.survey().begin();
-    questions = questions == -1 ? 1 : questions + 1;
-    return new Judging(questions, time.nanos() + PEER_NANOS);
+  private HandoverStage requestHealthReports(Moment now) {
+    context.localHealth().begin();
+    lastRequestId = HealthReports.nextRequestId(lastRequestId);
+    return new Evaluating(lastRequestId, now.nanos() + PEER_NANOS);
   }
 
-  private @Nullable Stage judge(Judging judging, Moment time) {
-    boolean patient = time.nanos() < judging.deadline();
-    if (patient && !now.instances().isCurrent()) {
-      return judging;
+  /** Applies the rules for this kind of handover to the reports that have arrived so far. */
+  private @Nullable HandoverStage evaluate(Evaluating evaluating, Moment now) {
+    boolean beforeDeadline = now.nanos() < evaluating.deadline();
+    if (beforeDeadline && !context.instances().isCurrent()) {
+      return evaluating;
     }
-    var inquiry = new Inquiry(judging.question(), now);
+    HealthReports reports = HealthReports.forRequest(evaluating.requestId(), context);
     if (stop.isPreparing()) {
-      return follow(stop.judge(inquiry), patient ? judging : null, time);
+      return applyDecision(stop.evaluate(reports), evaluating, now);
     }
-    if (ordered == null) {
-      Plan plan = giveWay.judge(inquiry, patient, time);
-      giveWay.tried(time);
-      return plan != null ? start(plan, time) : patient && giveWay.awaits(inquiry) ? judging : null;
+    if (command == null) {
+      HandoverPlan plan = stepDown.evaluate(reports, beforeDeadline, now);
+      stepDown.onAttempted(now);
+      if (plan != null) {
+        return startPlan(plan, now);
+      }
+      return beforeDeadline && stepDown.shouldKeepWaiting(reports) ? evaluating : null;
     }
-    Verdict verdict =
-        switch (ordered.order()) {
-          case Order.Switchover s -> new SwitchoverRules(now, inquiry).judge(s.order(), s.dryRun());
-          case Order.DrainDirector(var d) when isAutomatic() ->
-              afterRestart.judge(inquiry, d, time);
-          case Order.DrainDirector(var d) ->
-              new DirectorRules(now, inquiry, d, now.groups()).judge();
-          case Order.DrainSite s -> new SiteRules(now, inquiry, s.site(), s.order()).judge();
+    HandoverDecision decision =
+        switch (command.order()) {
+          case Order.Switchover s ->
+              new SwitchoverRules(context, reports, s.order(), s.dryRun()).evaluate();
+          case Order.DrainDirector(var drain) when isAutomaticUndrain() ->
+              automaticUndrain.evaluate(reports, drain, now);
+          case Order.DrainDirector(var drain) ->
+              new DirectorDrainRules(context, reports, drain, context.groups()).evaluate();
+          case Order.DrainSite s ->
+              new SiteDrainRules(context, reports, s.site(), s.order()).evaluate();
         };
-    return follow(verdict, patient ? judging : null, time);
+    return applyDecision(decision, evaluating, now);
   }
 
-  private @Nullable Stage follow(Verdict verdict, @Nullable Judging waiting, Moment time) {
-    return switch (verdict) {
-      case Verdict.Go(Plan plan) -> start(plan, time);
-      case Verdict.End(Order.Outcome outcome) -> {
-        if (isAutomatic()) {
-          afterRestart.refused(outcome, time);
+  private @Nullable HandoverStage applyDecision(
+      HandoverDecision decision, Evaluating evaluating, Moment now) {
+    return switch (decision) {
+      case HandoverDecision.Proceed(HandoverPlan plan) -> startPlan(plan, now);
+      case HandoverDecision.Finish(Order.Outcome outcome) -> {
+        if (isAutomaticUndrain()) {
+          automaticUndrain.onRefused(outcome, now);
         }
-        yield answer(outcome);
+        yield respond(outcome);
       }
-      case Verdict.Wait(Verdict otherwise) ->
-          waiting != null ? waiting : follow(otherwise, null, time);
+      case HandoverDecision.Wait(HandoverDecision onTimeout) ->
+          now.nanos() < evaluating.deadline()
+              ? evaluating
+              : applyDecision(onTimeout, evaluating, now);
     };
   }
 
-  private Stage start(Plan plan, Moment time) {
-    afterRestart.onStart(ordered);
-    reasons.begin(ordered == null ? null : ordered.order(), plan);
-    now.instances().explainMoves(reasons.forVrrp(List.of()));
-    return plan.preparation() instanceof Plan.Followers
-        ? new Preparing(plan, time.nanos() + PEER_NANOS)
-        : moveInstances(plan, time);
+  private HandoverStage startPlan(HandoverPlan plan, Moment now) {
+    automaticUndrain.onHandoverStarted(command);
+    notices.onHandoverStarted(command == null ? null : command.order(), plan);
+    context.instances().explainMoves(notices.plannedMove(List.of()));
+    return plan.preparation() instanceof PreparePeers
+        ? new Preparing(plan, now.nanos() + PEER_NANOS)
+        : moveInstances(plan, now);
   }
 
-  private @Nullable Stage prepare(Preparing preparing, Moment time) {
-    Plan plan = preparing.plan();
-    if (plan.preparation() instanceof Plan.Followers(List<InetAddress> peers, boolean required)) {
-      List<InetAddress> late = new ArrayList<>(peers);
-      late.removeAll(now.peersThat(DirectorSummary::follows));
-      if (!late.isEmpty() && time.nanos() < preparing.deadline()) {
+  private @Nullable HandoverStage awaitPreparation(Preparing preparing, Moment now) {
+    HandoverPlan plan = preparing.plan();
+    if (plan.preparation() instanceof PreparePeers(List<InetAddress> peers, boolean required)) {
+      List<InetAddress> unprepared = new ArrayList<>(peers);
+      unprepared.removeAll(context.peersMatching(DirectorSummary::follows));
+      if (!unprepared.isEmpty() && now.nanos() < preparing.deadline()) {
         return preparing;
       }
-      if (!late.isEmpty() && required && ordered != null) {
-        return answer(Outcomes.unprepared(ordered.order(), plan, late.getFirst()));
+      if (!unprepared.isEmpty() && required && command != null) {
+        return respond(
+            HandoverResults.successorUnprepared(command.order(), plan, unprepared.getFirst()));
       }
     }
-    return new Flushing(plan, time.nanos(), time.nanos() + PEER_NANOS);
+    return new Flushing(plan, now.nanos(), now.nanos() + PEER_NANOS);
   }
 
-  private Stage flush(Flushing flushing, Moment time) {
-    Plan plan = flushing.plan();
-    boolean sent =
-        tables.areShared(plan.comesBack() ? Peer::taking : Peer::giving, flushing.since());
-    // VRRP is told by name, and a reload that it has not answered yet may have changed the names.
-    boolean ready = sent && now.instances().isCurrent() && time.nanos() >= followedAt;
-    if (!ready && time.nanos() < flushing.deadline()) {
+  private HandoverStage awaitFlush(Flushing flushing, Moment now) {
+    HandoverPlan plan = flushing.plan();
+    boolean flushed =
+        tables.areShared(plan.isReturn() ? Peer::taking : Peer::giving, flushing.since());
+    // The move addresses instances by name, and a reload that VRRP has not acknowledged yet may
+    // have changed the names.
+    boolean ready = flushed && context.instances().isCurrent() && now.nanos() >= nextMoveAllowedAt;
+    if (!ready && now.nanos() < flushing.deadline()) {
       return flushing;
     }
-    return now.hasUntestedSuccessor(plan) ? inquire(time) : moveInstances(plan, time);
+    return context.needsReevaluation(plan) ? requestHealthReports(now) : moveInstances(plan, now);
   }
 
-  private Stage moveInstances(Plan plan, Moment time) {
-    long interval = plan.longestInterval();
-    List<String> names = plan.namesIn(now.instances().all());
+  private HandoverStage moveInstances(HandoverPlan plan, Moment now) {
+    long interval = plan.maxAdvertIntervalNanos();
+    List<String> names = plan.currentInstanceNames(context.instances().all());
     if (!names.isEmpty()) {
-      now.instances().move(plan.move(), names);
-      // Until our next advert, a third router may follow the last one of the former master. If it
-      // cannot forward, it would then take an offer of ours ahead of the fit backups.
-      boolean unsure = plan.comesBack() && now.peers().ofElection().size() > 1;
-      followedAt = time.nanos() + (unsure ? interval * 5 / 4 : 0);
+      context.instances().move(plan.vrrpMove(), names);
+      // After a return, a third router may go by the former master's last advert until our next one
+      // arrives. If we resigned in that time, it could take over ahead of the healthy backups even
+      // though it cannot forward. The next move therefore waits a little over one advert interval.
+      boolean thirdRouterMayLag = plan.isReturn() && context.peers().ofElection().size() > 1;
+      nextMoveAllowedAt = now.nanos() + (thirdRouterMayLag ? interval * 5 / 4 : 0);
     }
-    return new Moving(plan, time.nanos(), time.nanos() + 5 * interval + VRRP_NANOS, Map.of());
+    return new Moving(
+        plan, now.nanos(), now.nanos() + 5 * interval + MOVE_TIMEOUT_MARGIN_NANOS, Map.of());
   }
 
-  private Stage move(Moving moving, Moment time) {
-    boolean patient = time.nanos() < moving.deadline();
-    if (patient && !now.instances().isCurrent()) {
+  /**
+   * Waits for the elections and then for the providers of floating addresses. Then applies the
+   * plan's drain to the announced routes.
+   */
+  private HandoverStage awaitMove(Moving moving, Moment now) {
+    boolean beforeDeadline = now.nanos() < moving.deadline();
+    if (beforeDeadline && !context.instances().isCurrent()) {
       return moving;
     }
-    var states = Group.byRouterId(now.instances().all());
-    Plan plan = moving.plan().withElected(states);
-    Map<String, Long> decided = new HashMap<>(moving.decided());
-    for (Group group : plan.reported()) {
-      if (!group.in(states).isOffering()) {
-        decided.putIfAbsent(group.first().name(), time.nanos());
+    var states = InstanceGroup.byRouterId(context.instances().all());
+    HandoverPlan plan = moving.plan().withNewlyElected(states);
+    Map<String, Long> settledAt = new HashMap<>(moving.settledAt());
+    for (InstanceGroup group : plan.reportedGroups()) {
+      if (!group.updatedFrom(states).isResigning()) {
+        settledAt.putIfAbsent(group.first().name(), now.nanos());
       }
     }
-    if (patient && waits() && decided.size() < plan.reported().size()) {
-      return new Moving(plan, moving.since(), moving.deadline(), decided);
+    if (beforeDeadline && waitsForCompletion() && settledAt.size() < plan.reportedGroups().size()) {
+      return new Moving(plan, moving.since(), moving.deadline(), settledAt);
     }
-    var decision = new Moving(plan, moving.since(), now.providersAwaitedUntil(plan), decided);
-    boolean awaited = ordered != null && waits() && time.nanos() < decision.deadline();
-    if (awaited && !giveWay.isUrgent(time)) {
-      return decision;
+    var settled = new Moving(plan, moving.since(), context.providerDeadline(plan), settledAt);
+    boolean awaitsProvider =
+        command != null && waitsForCompletion() && now.nanos() < settled.deadline();
+    if (awaitsProvider && stepDown.isFailingClients(now)) {
+      // Clients fail here until this director steps down, which it cannot do during a command. The
+      // command therefore stops waiting for the provider as soon as an attempt is due.
+      stepDown.prepareAttempt(now);
+      awaitsProvider = !stepDown.isDue();
     }
-    List<SwitchoverAnswer> moves = Outcomes.moves(decision, waits(), now, time);
+    if (awaitsProvider) {
+      return settled;
+    }
+    List<SwitchoverAnswer> moves =
+        HandoverResults.groupResults(settled, waitsForCompletion(), context, now);
     switch (plan.drain()) {
-      case Plan.NoDrain _ -> {}
-      case Plan.OfDirector _ -> now.drains().orderDirector(!plan.comesBack(), time);
-      case Plan.ForStop _ -> now.drains().drainForStop();
-      case Plan.OfSite(String name) -> now.drains().orderSite(name, !plan.comesBack(), time);
+      case HandoverPlan.NoDrain _ -> {}
+      case HandoverPlan.DirectorDrain _ -> context.drains().orderDirector(!plan.isReturn(), now);
+      case HandoverPlan.StopDrain _ -> context.drains().drainForStop();
+      case HandoverPlan.SiteDrain(String name) ->
+          context.drains().orderSite(name, !plan.isReturn(), now);
     }
-    return new Confirming(plan, moves, time.nanos() + PEER_NANOS);
+    return new Confirming(plan, moves, now.nanos() + PEER_NANOS);
   }
 
-  /** Whether the answer waits until the others have the clients. */
-  private boolean waits() {
-    return ordered == null || ordered.order().waits();
+  /**
+   * Returns whether the handover lasts until the other directors have the clients. Only {@code
+   * --no-wait} ends it earlier.
+   */
+  private boolean waitsForCompletion() {
+    return command == null || command.order().waits();
   }
 
-  private @Nullable Stage confirm(Confirming confirming, Moment time) {
-    Plan plan = confirming.plan();
-    if (time.nanos() < confirming.deadline()
-        && !Collections.disjoint(now.unconfirmed(plan), now.heard())) {
+  private @Nullable HandoverStage awaitConfirmation(Confirming confirming, Moment now) {
+    HandoverPlan plan = confirming.plan();
+    if (now.nanos() < confirming.deadline()
+        && !Collections.disjoint(context.unconfirmedPeers(plan), context.reportingPeers())) {
       return confirming;
     }
-    boolean drainsUs = plan.drainsDirectorOf(now.drains().siteName());
-    return drainsUs && !plan.comesBack() && waits() && now.announcements().reports() != null
-        ? new Emptying(plan, confirming.moves(), -1, 0, false, time.nanos())
-        : finish(plan, confirming.moves(), time);
+    boolean drainsThisDirector = plan.drainsDirectorIn(context.drains().siteName());
+    return drainsThisDirector
+            && !plan.isReturn()
+            && waitsForCompletion()
+            && context.announcements().reports() != null
+        ? Emptying.start(plan, confirming.moves(), now.nanos())
+        : finish(plan, confirming.moves(), now);
   }
 
-  private @Nullable Stage empty(Emptying look, Moment time) {
-    if (time.nanos() < look.deadline()) {
-      return look;
+  /**
+   * Samples the packet counters of the announced addresses until two samples are equal. Each sample
+   * takes two rounds: one requests the counters, and the next reads them.
+   */
+  private @Nullable HandoverStage awaitEmpty(Emptying emptying, Moment now) {
+    if (now.nanos() < emptying.deadline()) {
+      return emptying;
     }
-    Plan plan = look.plan();
-    if (!look.counted()) {
-      now.survey().readCounters();
-      return new Emptying(plan, look.moves(), look.packets(), look.seconds(), true, 0);
+    HandoverPlan plan = emptying.plan();
+    if (!emptying.countersRequested()) {
+      context.localHealth().readCounters();
+      return emptying.withCountersRequested();
     }
-    long packets = now.announcedPackets();
-    AnnounceReports announced = now.announcements().reports();
-    if (packets == look.packets() || announced == null) {
-      return finish(plan, look.moves(), time);
+    long packets = context.announcedPacketCount();
+    AnnounceReports routes = context.announcements().reports();
+    if (packets == emptying.lastPacketCount() || routes == null) {
+      return finish(plan, emptying.moves(), now);
     }
-    if (look.seconds() >= EMPTYING_SECONDS) {
-      lingersUntil = time.nanos() + Contest.FOLLOWING_NANOS;
-      return answer(Outcomes.stillServing(plan, look.moves(), announced, EMPTYING_SECONDS));
+    if (emptying.elapsedSeconds() >= EMPTYING_TIMEOUT_SECONDS) {
+      lingerUntil = now.nanos() + Contest.FOLLOWING_NANOS;
+      return respond(
+          HandoverResults.stillServing(plan, emptying.moves(), routes, EMPTYING_TIMEOUT_SECONDS));
     }
-    // The counters of IPVS move every two seconds only.
-    int step = loader.behindFirewall() ? 3 : 1;
-    long next = time.nanos() + step * Moment.SECOND;
-    return new Emptying(plan, look.moves(), packets, look.seconds() + step, false, next);
+    // The kernel's IPVS updates its counters only every two seconds.
+    int intervalSeconds = loader.behindFirewall() ? 3 : 1;
+    return emptying.withNextSample(packets, intervalSeconds, now);
   }
 
-  private @Nullable Stage finish(Plan plan, List<SwitchoverAnswer> moves, Moment time) {
+  /** Completes the handover, and returns null as the next stage. */
+  private @Nullable HandoverStage finish(
+      HandoverPlan plan, List<SwitchoverAnswer> moves, Moment now) {
     boolean moved =
-        !(plan.drain() instanceof Plan.NoDrain)
+        !(plan.drain() instanceof HandoverPlan.NoDrain)
             || moves.stream().anyMatch(move -> move.result() != MoveResult.NOBODY);
-    if (moved && plan.preparation() instanceof Plan.Followers) {
-      lingersUntil = time.nanos() + Contest.FOLLOWING_NANOS;
+    if (moved && plan.preparation() instanceof PreparePeers) {
+      lingerUntil = now.nanos() + Contest.FOLLOWING_NANOS;
     }
-    if (ordered == null) {
-      giveWay.tried(time);
+    if (command == null) {
+      stepDown.onAttempted(now);
       return null;
     }
-    return answer(
-        Outcomes.done(
-            ordered.order(), plan, moves, now.unconfirmed(plan), now.announcements().reports()));
+    return respond(
+        HandoverResults.completed(
+            command.order(),
+            plan,
+            moves,
+            context.unconfirmedPeers(plan),
+            context.announcements().reports()));
   }
 
-  /** Ends the present order; there is no next stage. */
-  private @Nullable Stage answer(Order.Outcome outcome) {
-    if (ordered != null && !isAutomatic()) {
-      out.add(new Effect.Answer(ordered.number(), outcome));
+  /**
+   * Ends the current command, sends its response if a client waits for one, and returns null as the
+   * next stage.
+   */
+  private @Nullable HandoverStage respond(Order.Outcome outcome) {
+    if (command != null && !isAutomaticUndrain()) {
+      out.add(new Effect.Answer(command.number(), outcome));
     }
-    ordered = null;
+    command = null;
     return null;
   }
 
-  private boolean isAutomatic() {
-    return ordered != null && ordered.number() == AutomaticReturn.NUMBER;
+  private boolean isAutomaticUndrain() {
+    return command != null && command.number() == AutomaticReturn.COMMAND_NUMBER;
   }
 
-  /** The undrain that follows an upgrade. */
+  /** Returns the part that ends a {@code drain director --until-restart}, as after an upgrade. */
   public AutomaticReturn afterRestart() {
-    return afterRestart;
+    return automaticUndrain;
   }
 
-  /** When the next step is due, if no news comes before. */
+  /** Returns the time at which {@link #reconcile} is due if no input arrives earlier. */
   public long nextDeadline() {
-    if (advanced) {
+    if (stageChanged) {
       return 0;
     }
-    return stage != null ? stage.deadline() : lingers ? lingersUntil : Moment.NEVER;
+    return stage != null ? stage.deadline() : lingering ? lingerUntil : Moment.NEVER;
   }
 
-  /** Why this director moves VRRP instances; null: it moves none. */
+  /**
+   * Returns the notice that informs the peers why this director moves VRRP instances, or null if it
+   * moves none.
+   */
   public @Nullable HandoverNotice notice() {
-    return lingers && ordered != null && stage instanceof Judging
-        ? MoveReasons.ahead(ordered.order(), now.instances().all())
-        : reasons.notice();
+    return lingering && command != null && stage instanceof Evaluating
+        ? HandoverNotices.earlyNotice(command.order(), context.instances().all())
+        : notices.notice();
   }
 
-  /** Whether an order is being carried out. */
+  /** Returns whether a handover is in any of its stages. */
   public boolean isBusy() {
     return stage != null;
   }
 
-  /** The question that the peers are to answer; 0: none. */
+  /** Returns the ID of the health request to publish to the peers, or 0 if no report is needed. */
   public long question() {
-    return stage instanceof Judging judging ? judging.question() : 0;
+    return stage instanceof Evaluating evaluating ? evaluating.requestId() : 0;
   }
 
-  /** Whether addresses change hands, or have done so a moment ago. */
+  /**
+   * Returns whether addresses are moving or have just moved. The peers stay prepared for as long as
+   * this is true.
+   */
   public boolean handsOver() {
-    return lingers || stop.handsOver() || (stage != null && !(stage instanceof Judging));
+    return lingering || stop.isHandover() || (stage != null && !(stage instanceof Evaluating));
   }
 }

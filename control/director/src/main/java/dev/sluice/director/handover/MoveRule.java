@@ -1,12 +1,11 @@
 package dev.sluice.director.handover;
 
+import static dev.sluice.director.handover.Difference.Kind.ALL_SERVICES;
 import static dev.sluice.director.handover.Difference.Kind.CONNECTIONS;
-import static dev.sluice.director.handover.Difference.Kind.DOUBT;
+import static dev.sluice.director.handover.Difference.Kind.DEGRADED;
 import static dev.sluice.director.handover.Difference.Kind.DRAINED;
-import static dev.sluice.director.handover.Difference.Kind.EVERYTHING;
 import static dev.sluice.director.handover.Difference.Kind.FLOATING;
 import static dev.sluice.director.handover.Difference.Kind.FORWARDING;
-import static dev.sluice.director.handover.Difference.Kind.LOWERED;
 import static dev.sluice.director.handover.Difference.Kind.NO_REPORT;
 import static dev.sluice.director.handover.Difference.Kind.PROGRAM;
 import static dev.sluice.director.handover.Difference.Kind.QUORUM;
@@ -15,6 +14,7 @@ import static dev.sluice.director.handover.Difference.Kind.REVISION;
 import static dev.sluice.director.handover.Difference.Kind.SERVER;
 import static dev.sluice.director.handover.Difference.Kind.SERVICE;
 import static dev.sluice.director.handover.Difference.Kind.STANDBY;
+import static dev.sluice.director.handover.Difference.Kind.UNSETTLED;
 
 import dev.sluice.director.handover.Difference.Kind;
 import java.util.ArrayList;
@@ -23,65 +23,87 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Which differences stop which kind of move: the table of docs/architecture.md#the-comparison. A
- * master that is gone has no row, as VRRP replaces it without asking.
+ * The policy table that says, for each kind of move between directors, which {@link Difference}s
+ * block it.
+ *
+ * <p>Each constant is a row. A kind of difference can stop the move, stop it unless the move also
+ * brings a gain, or delay it. Some moves additionally need a particular gain. The same table is in
+ * docs/architecture.md#the-comparison, and a test keeps the two equal. There is no row for a dead
+ * master, because VRRP replaces it unconditionally.
  */
 enum MoveRule {
-  /** A switchover, and the way back of a VRRP instance. */
+  /** A switchover, or the return of a VRRP instance from standby. */
   SWITCHOVER(
       stops(FORWARDING, SERVICE, QUORUM, SERVER, REMOTE_SERVER, REVISION, CONNECTIONS),
       stops(PROGRAM, FLOATING, DRAINED, NO_REPORT)),
 
-  /** A drain of a director or a site, and the handover of a stop. */
+  /** A drain of a director or a site, or the handover of a stop. */
   DRAIN(
       stops(FORWARDING, SERVICE, QUORUM, SERVER, REMOTE_SERVER, REVISION, CONNECTIONS),
       stops(PROGRAM, FLOATING, DRAINED, STANDBY, NO_REPORT)),
 
-  /** The way back of an announced address. */
+  /** The return of an announced address after a drain. */
   UNDRAIN(
       stops(FORWARDING, SERVICE, QUORUM, NO_REPORT),
       stopsUnlessGain(SERVER, REVISION, CONNECTIONS)),
 
-  /** A backup with the higher priority preempts. {@link FloatingRules} holds it back, too. */
+  /**
+   * A backup with a higher priority preempts the master. {@link FloatingRules} can also hold it
+   * back.
+   */
   PREEMPT(
       stops(FORWARDING, SERVICE, QUORUM),
       stopsUnlessGain(SERVER, REMOTE_SERVER, REVISION, CONNECTIONS),
-      delays(NO_REPORT, DOUBT)),
+      delays(NO_REPORT, UNSETTLED)),
 
-  /** The same from a master that a tracker has lowered, which says that it does not serve. */
-  RELIEVE(stops(FORWARDING), delays(NO_REPORT)),
+  /**
+   * A backup preempts a master whose priority a tracker has reduced. The rule is lenient, because
+   * the tracker indicates that the master does not serve.
+   */
+  PREEMPT_DEGRADED(stops(FORWARDING), delays(NO_REPORT)),
 
-  /** This director begins to announce an address beside a peer. */
+  /** This director starts to announce an address that a peer already announces. */
   ANNOUNCE(
       stops(FORWARDING, SERVICE, QUORUM),
       stopsUnlessGain(SERVER, REVISION, CONNECTIONS),
-      delays(NO_REPORT, DOUBT)),
+      delays(NO_REPORT, UNSETTLED)),
 
-  /** A master that cannot forward an address gives way to a backup that can. */
+  /** A master that cannot forward an address steps down for a backup that can. */
   CANNOT_FORWARD(
       stops(FORWARDING, SERVICE, QUORUM),
       stopsUnlessGain(SERVER, REMOTE_SERVER),
       delays(NO_REPORT)),
 
-  /** The same while no director can forward all services of the address. */
+  /**
+   * No director can forward all services of an address, and the master steps down for a backup that
+   * forwards more.
+   */
   SHARED_FAULT(
-      stops(FORWARDING, SERVICE, QUORUM, DRAINED, STANDBY, LOWERED), needsGainOf(FORWARDING)),
+      stops(FORWARDING, SERVICE, QUORUM, DRAINED, STANDBY, DEGRADED), needsGainOf(FORWARDING)),
 
-  /** A master gives way for {@code track_quorum}. */
+  /** A master steps down because it has lost a quorum under {@code track_quorum}. */
   LOST_QUORUM(stops(FORWARDING, SERVICE, QUORUM), needsGainOf(FORWARDING, QUORUM)),
 
-  /** A master that was elected during a split gives way to the one that it has displaced. */
+  /**
+   * A master that was elected during a network split steps down for the master that it displaced.
+   */
   HEALED_SPLIT(
-      stops(FORWARDING, SERVICE, QUORUM, REVISION, DRAINED, STANDBY, LOWERED),
+      stops(FORWARDING, SERVICE, QUORUM, REVISION, DRAINED, STANDBY, DEGRADED),
       needsGainOf(SERVICE)),
 
-  /** A master gives way to a backup with a newer file, which may have removed what that lacks. */
+  /**
+   * A master steps down for a backup with a newer configuration. Missing services and servers do
+   * not block this, because the newer configuration may have removed them.
+   */
   OUTDATED(
-      stops(FORWARDING, QUORUM, CONNECTIONS, FLOATING, DRAINED, STANDBY, LOWERED, NO_REPORT),
+      stops(FORWARDING, QUORUM, CONNECTIONS, FLOATING, DRAINED, STANDBY, DEGRADED, NO_REPORT),
       needsGainOf(REVISION)),
 
-  /** A master gives way because its provider refuses it, though clients may still come here. */
-  PROVIDER_REFUSES(stops(EVERYTHING, NO_REPORT));
+  /**
+   * A master steps down because the provider refuses to move a floating address to it, although
+   * clients may still arrive here.
+   */
+  PROVIDER_REFUSES(stops(ALL_SERVICES, NO_REPORT));
 
   private enum Column {
     STOPS,
@@ -103,17 +125,23 @@ enum MoveRule {
     return new Cell(Column.STOPS, List.of(kinds));
   }
 
-  /** These weigh less than a service that works only at the successor, though both have it. */
+  /**
+   * These kinds stop the move, unless a service that both directors have works only at the
+   * successor.
+   */
   private static Cell stopsUnlessGain(Kind... kinds) {
     return new Cell(Column.STOPS_UNLESS_GAIN, List.of(kinds));
   }
 
-  /** The same, and only for a while, which the caller counts. */
+  /**
+   * Like {@link #stopsUnlessGain}, but these kinds block only until a timeout that the caller
+   * tracks.
+   */
   private static Cell delays(Kind... kinds) {
     return new Cell(Column.DELAYS, List.of(kinds));
   }
 
-  /** The move is pointless unless the way back would be a loss of one of these kinds. */
+  /** The move is pointless, and not allowed, unless it brings a gain of one of these kinds. */
   private static Cell needsGainOf(Kind... kinds) {
     return new Cell(Column.NEEDS_GAIN_OF, List.of(kinds));
   }
@@ -122,30 +150,33 @@ enum MoveRule {
     return cells.stream().filter(c -> c.column == column).flatMap(c -> c.kinds.stream()).toList();
   }
 
-  /** The differences that stop or delay this move. */
-  Objections objections(Comparison found) {
-    boolean gain = found.gains().contains(FORWARDING) || found.gains().contains(QUORUM);
+  /** Returns the differences that stop or delay this kind of move. */
+  MoveBlockers blockers(DirectorComparison comparison) {
+    boolean gain = comparison.gains().contains(FORWARDING) || comparison.gains().contains(QUORUM);
     List<Kind> stopping = new ArrayList<>(kinds(Column.STOPS));
     stopping.addAll(gain ? List.of() : kinds(Column.STOPS_UNLESS_GAIN));
-    return new Objections(
-        found.only(stopping), gain ? List.of() : found.only(kinds(Column.DELAYS)));
+    return new MoveBlockers(
+        comparison.differencesOf(stopping),
+        gain ? List.of() : comparison.differencesOf(kinds(Column.DELAYS)));
   }
 
-  /** The same of several moves, which all have to pass. */
-  Objections objections(Stream<Comparison> each) {
-    return Objections.of(each.map(this::objections));
+  /** Returns the combined blockers of several moves, all of which have to be allowed. */
+  MoveBlockers blockers(Stream<DirectorComparison> comparisons) {
+    return MoveBlockers.merge(comparisons.map(this::blockers));
   }
 
   /**
-   * Whether the move goes ahead.
-   *
-   * @param patient whether its delay still runs
+   * Returns whether the move may happen at once: nothing stops or delays it, and it brings the gain
+   * that it needs.
    */
-  boolean allows(Comparison found, boolean patient) {
-    Objections against = objections(found);
-    List<Kind> needed = kinds(Column.NEEDS_GAIN_OF);
-    return against.stops().isEmpty()
-        && !(patient && !against.delays().isEmpty())
-        && (needed.isEmpty() || !Collections.disjoint(needed, found.gains()));
+  boolean allows(DirectorComparison comparison) {
+    return allowsAfterDelay(comparison) && blockers(comparison).delays().isEmpty();
+  }
+
+  /** Returns whether the move may happen once the caller's timeout for delays has expired. */
+  boolean allowsAfterDelay(DirectorComparison comparison) {
+    List<Kind> neededGains = kinds(Column.NEEDS_GAIN_OF);
+    return blockers(comparison).stops().isEmpty()
+        && (neededGains.isEmpty() || !Collections.disjoint(neededGains, comparison.gains()));
   }
 }

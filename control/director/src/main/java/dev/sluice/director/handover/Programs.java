@@ -7,6 +7,7 @@ import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.director.election.Instances;
 import dev.sluice.director.election.Masters;
+import dev.sluice.director.handover.HandoverPlan.Direction;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus.Instance;
@@ -17,49 +18,63 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@code track_program} means for a move. A program serves the clients itself, so a director
- * fails them while it is down. Other trackers may fail by design, and only change the election.
+ * The rules that {@code track_program} adds to handovers.
+ *
+ * <p>A tracked program, such as a proxy on the director, serves the clients itself, so a director
+ * fails its clients while the program is down. This distinguishes it from other trackers, which may
+ * fail by design and only influence the election. A failed program is recognized by the reduced
+ * VRRP priority, which works for peers as well as for this director. The class has no state.
  */
 public final class Programs {
   private Programs() {}
 
   /**
-   * A program of a group that is down on a director; null: none. Its priorities show that, as soon
-   * as they show it to VRRP.
+   * Returns the name of a program that the group tracks and that is down on a director, or null if
+   * there is none. The result follows the priorities, so it changes at the same moment as VRRP's
+   * view.
    *
    * @param routers the group's instances on that director
    */
-  static @Nullable String down(Situation now, Group group, List<Router> routers) {
-    return down(now.configuration().get(), group, routers);
+  static @Nullable String failedProgram(
+      Situation context, InstanceGroup group, List<Router> routers) {
+    return failedProgram(context.configuration().get(), group, routers);
   }
 
-  private static @Nullable String down(Configuration file, Group group, List<Router> routers) {
+  private static @Nullable String failedProgram(
+      Configuration config, InstanceGroup group, List<Router> routers) {
     if (routers.stream().allMatch(router -> router.priority() >= router.fullPriority())) {
       return null;
     }
-    return tracked(file, group.names())
-        .filter(program -> routers.stream().anyMatch(router -> hasLost(router, program)))
+    return trackedPrograms(config, group.names())
+        .filter(
+            program -> routers.stream().anyMatch(router -> priorityShowsFailure(router, program)))
         .max(Comparator.comparingInt(program -> Math.abs(program.weight())))
         .map(TrackedObject::name)
         .orElse(null);
   }
 
-  /** Whether this director has instances, and each has lost a program or is in FAULT. */
-  public static boolean areAllDown(Configuration file, Instances instances) {
-    List<Group> groups = Group.of(instances.all());
+  /**
+   * Returns whether this director has VRRP groups, and every one of them has a failed program or is
+   * in FAULT.
+   */
+  public static boolean areAllDown(Configuration config, Instances instances) {
+    List<InstanceGroup> groups = InstanceGroup.partition(instances.all());
     return !groups.isEmpty()
         && groups.stream()
             .allMatch(group ->
-                group.members().stream().anyMatch(one -> one.state() == VrrpState.FAULT)
-                    || down(file, group, group.among(instances.routers())) != null);
+                group.members().stream().anyMatch(member -> member.state() == VrrpState.FAULT)
+                    || failedProgram(config, group, group.matchingRouters(instances.routers()))
+                        != null);
   }
 
-  private static Stream<TrackedObject> tracked(Configuration file, List<String> instances) {
+  /** Returns the programs whose failure reduces the priority of the named instances. */
+  private static Stream<TrackedObject> trackedPrograms(
+      Configuration config, List<String> instances) {
     return Stream.concat(
-            file.vrrpInstances().stream()
+            config.vrrpInstances().stream()
                 .filter(instance -> instances.contains(instance.name()))
                 .map(VrrpInstance::tracking),
-            file.syncGroups().stream()
+            config.syncGroups().stream()
                 .filter(group -> !Collections.disjoint(group.members(), instances))
                 .map(VrrpSyncGroup::tracking))
         .map(Tracking::programs)
@@ -67,39 +82,49 @@ public final class Programs {
         .filter(program -> program.weight() != 0 && !program.reverse());
   }
 
-  private static boolean hasLost(Router router, TrackedObject program) {
-    int lowered = Math.max(1, router.fullPriority() - Math.abs(program.weight()));
-    return router.priority() <= lowered && lowered < router.fullPriority();
+  /** Returns whether the router's priority has dropped by at least the program's weight. */
+  private static boolean priorityShowsFailure(Router router, TrackedObject program) {
+    int degradedPriority = Math.max(1, router.fullPriority() - Math.abs(program.weight()));
+    return router.priority() <= degradedPriority && degradedPriority < router.fullPriority();
   }
 
-  /** Ends the standby of a group whose master's program is down; null: there is none. */
-  static @Nullable Plan relief(Situation now) {
-    Masters masters = now.instances().masters();
-    if (now.instances().all().stream()
-        .noneMatch(one -> one.standsBackSince() != null && masters.isLowered(one))) {
+  /**
+   * Returns a plan that ends the standby of a group whose current master has a failed program, or
+   * null if there is no such group.
+   */
+  static @Nullable HandoverPlan planReturnFromStandby(Situation context) {
+    Masters masters = context.instances().masters();
+    if (context.instances().all().stream()
+        .noneMatch(instance -> instance.standsBackSince() != null && masters.isLowered(instance))) {
       return null;
     }
-    return now.groups().stream()
-        .filter(group -> now.instances().isCurrent() && relieves(now, group))
+    return context.groups().stream()
+        .filter(group -> context.instances().isCurrent() && shouldReturn(context, group))
         .findFirst()
-        .map(group -> Plan.of(Plan.Direction.COME_BACK, now.forReturn(false), group, null))
+        .map(group ->
+            HandoverPlan.automatic(
+                Direction.RETURN, context.preparationForReturn(), List.of(group)))
         .orElse(null);
   }
 
-  /** {@link MoveRule#RELIEVE} cannot stop a director that forwards all, so nobody is asked. */
-  private static boolean relieves(Situation now, Group group) {
-    return group.standsBack()
+  /**
+   * No health report is needed here, because {@link MoveRule#PREEMPT_DEGRADED} cannot stop a
+   * director that forwards all addresses of the group.
+   */
+  private static boolean shouldReturn(Situation context, InstanceGroup group) {
+    return group.isOnStandby()
         && group.outranksMaster()
-        && down(now, group, masters(now, group.members())) != null
-        && down(now, group, group.among(now.instances().routers())) == null
-        && !now.cannotForward(group)
-        && Collections.disjoint(group.addresses(), now.readiness().unforwarded().keySet())
-        && now.floating().of(group.names()).obstacle() == null;
+        && failedProgram(context, group, masterRouters(context, group.members())) != null
+        && failedProgram(context, group, group.matchingRouters(context.instances().routers()))
+            == null
+        && !context.cannotForward(group)
+        && Collections.disjoint(group.addresses(), context.readiness().unforwarded().keySet())
+        && context.floating().of(group.names()).obstacle() == null;
   }
 
-  private static List<Router> masters(Situation now, List<Instance> backups) {
+  private static List<Router> masterRouters(Situation context, List<Instance> backups) {
     return backups.stream()
-        .flatMap(backup -> Stream.ofNullable(now.instances().masters().routerOf(backup)))
+        .flatMap(backup -> Stream.ofNullable(context.instances().masters().routerOf(backup)))
         .toList();
   }
 }

@@ -14,116 +14,158 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The part of a {@link Comparison} that is about one service and its servers. */
+/**
+ * Finds what the clients of one service would lose by moving from the director that serves them
+ * (the source) to a successor. {@link DirectorComparison} calls {@link #compare} for each service.
+ *
+ * <p>The tests run from the worst loss to the mildest, and only the first match is reported: a
+ * missing address or service, no forwarding, no quorum, and then individual real servers. A server
+ * is <em>presumed</em> if it counts as up only because its first check has no result yet.
+ */
 final class ServiceComparison {
-  private static final String UNCHECKED = "has no check result yet for %2$s of %1$s";
+  private static final String UNCHECKED_FORMAT = "has no check result yet for %2$s of %1$s";
 
-  private final Service here;
-  private final Standing successor;
+  /** The service as the source reports it. */
+  private final Service source;
+
+  /** The same service as the successor reports it, or null if the successor lacks it. */
+  private final @Nullable Service target;
+
+  private final DirectorCapability successor;
   private final boolean sameSite;
   private final NameLookup names;
-  private final @Nullable Service there;
-  private final Map<RealKey, Server> ours = new HashMap<>();
-  private final Map<RealKey, Server> theirs = new HashMap<>();
+  private final Map<RealKey, Server> sourceServers = new HashMap<>();
+  private final Map<RealKey, Server> targetServers = new HashMap<>();
 
-  private ServiceComparison(Service here, Standing from, Standing to, NameLookup names) {
-    this.here = here;
+  private ServiceComparison(
+      Service source, DirectorCapability from, DirectorCapability to, NameLookup names) {
+    this.source = source;
     this.successor = to;
     this.sameSite = Objects.equals(from.site(), to.site());
     this.names = names;
-    this.there = Objects.requireNonNull(to.services()).get(here.key());
-    here.servers().forEach(server -> ours.put(server.key(), server));
-    if (there != null) {
-      there.servers().forEach(server -> theirs.put(server.key(), server));
+    this.target = Objects.requireNonNull(to.services()).get(source.key());
+    source.servers().forEach(server -> sourceServers.put(server.key(), server));
+    if (target != null) {
+      target.servers().forEach(server -> targetServers.put(server.key(), server));
     }
   }
 
-  /** The worst loss of a service of {@code from}, and a doubt; either may be missing. */
-  static List<Difference> of(Service service, Standing from, Standing to, NameLookup names) {
+  /**
+   * Returns up to two differences for a service of {@code from}: its worst loss, and whether the
+   * state of a server is unsettled.
+   */
+  static List<Difference> compare(
+      Service service, DirectorCapability from, DirectorCapability to, NameLookup names) {
     if (!service.forwarded()) {
       return List.of();
     }
     var comparison = new ServiceComparison(service, from, to, names);
-    List<Difference> found = new ArrayList<>();
-    Optional.ofNullable(comparison.loss()).ifPresent(found::add);
-    if (service.servers().stream().anyMatch(comparison::isInDoubt)) {
-      found.add(
-          new Difference(Kind.DOUBT, "a server has another state here than on " + from.name()));
+    List<Difference> differences = new ArrayList<>();
+    Optional.ofNullable(comparison.worstLoss()).ifPresent(differences::add);
+    if (service.servers().stream().anyMatch(comparison::isUnsettled)) {
+      differences.add(
+          new Difference(Kind.UNSETTLED, "a server has another state here than on " + from.name()));
     }
-    return found;
+    return differences;
   }
 
-  private @Nullable Difference loss() {
-    if (names.addressesOf(here.key()).stream().anyMatch(successor.election().lacking()::contains)) {
+  private @Nullable Difference worstLoss() {
+    if (names.addressesOf(source.key()).stream()
+        .anyMatch(successor.election().missingAddresses()::contains)) {
       Difference loss = loss(Kind.SERVICE, "lacks the address of %s in virtual_ipaddress", "");
       return new Difference(loss.kind(), loss.text(), "; add it and reload");
     }
-    if (there == null) {
-      boolean used = here.quorum() || here.servers().stream().anyMatch(Server::busy);
-      // A firewall mark that we do not know may belong to other addresses.
-      boolean unsure = here.key().mark() != 0 && successor.isLocal();
-      return used ? loss(unsure ? Kind.SERVER : Kind.SERVICE, "has no service %s", "") : null;
+    if (target == null) {
+      boolean inUse = source.quorum() || source.servers().stream().anyMatch(Server::busy);
+      // A firewall mark that this director does not know may belong to addresses that do not move.
+      boolean mayBeUnrelated = source.key().mark() != 0 && successor.isLocal();
+      return inUse
+          ? loss(mayBeUnrelated ? Kind.SERVER : Kind.SERVICE, "has no service %s", "")
+          : null;
     }
-    if (!there.forwarded()) {
+    if (!target.forwarded()) {
       return loss(Kind.FORWARDING, "cannot forward %s", "");
     }
-    if (here.quorum() && !there.quorum()) {
-      String down = worseThere(Server::up);
+    if (source.quorum() && !target.quorum()) {
+      String down = describeWorseAtTarget(Server::up);
       return loss(Kind.QUORUM, "has no quorum in %s%s", down.isEmpty() ? "" : ": " + down);
     }
-    boolean unproven = here.quorum() && Standing.isProven(here) && !Standing.isProven(there);
-    String unchecked = list(there, s -> s.presumed() && (unproven || isNeededChecked(s)));
+    boolean quorumUnverified =
+        source.quorum()
+            && DirectorCapability.hasVerifiedServer(source)
+            && !DirectorCapability.hasVerifiedServer(target);
+    String unchecked =
+        listServers(target, s -> s.presumed() && (quorumUnverified || needsCheckResult(s)));
     if (!unchecked.isEmpty()) {
-      return loss(unproven ? Kind.QUORUM : Kind.SERVER, UNCHECKED, unchecked);
+      return loss(quorumUnverified ? Kind.QUORUM : Kind.SERVER, UNCHECKED_FORMAT, unchecked);
     }
-    // Within a site, an idle server may get a client before the move.
-    boolean alike = sameSite && here.quorum();
-    // A version that does not report its default route reports no server as scheduled either.
-    if (alike
-        && there.unrouted()
-        && !here.unrouted()
-        && here.servers().stream().anyMatch(ServiceComparison::getsClients)) {
+    // Within a site, idle servers must match too, because one may get a client before the move.
+    boolean serversMustMatch = sameSite && source.quorum();
+    // An older version does not report its default route. It reports no server as scheduled either,
+    // so the last condition excludes it.
+    if (serversMustMatch
+        && target.unrouted()
+        && !source.unrouted()
+        && source.servers().stream().anyMatch(ServiceComparison::getsNewClients)) {
       return loss(Kind.SERVER, "has no working default route for the replies of %s", "");
     }
-    String broken = worseThere(s -> s.busy() || (alike && getsClients(s)));
+    String broken = describeWorseAtTarget(s -> s.busy() || (serversMustMatch && getsNewClients(s)));
     if (!broken.isEmpty()) {
       Kind kind = sameSite ? Kind.SERVER : Kind.REMOTE_SERVER;
       return loss(kind, "would break connections of %s: %s", broken);
     }
-    String extra = list(there, s -> alike && s.scheduled() && !ours.containsKey(s.key()));
+    String extra =
+        listServers(
+            target, s -> serversMustMatch && s.scheduled() && !sourceServers.containsKey(s.key()));
     if (!extra.isEmpty()) {
       String text = "would send clients of %s to %s, which the other director does not have";
       return loss(Kind.SERVER, text, extra);
     }
-    String inherited = list(there, s -> s.presumed() && hasClients(ours.get(s.key())));
-    return inherited.isEmpty() ? null : loss(Kind.REMOTE_SERVER, UNCHECKED, inherited);
+    String uncheckedWithClients =
+        listServers(target, s -> s.presumed() && hasClients(sourceServers.get(s.key())));
+    return uncheckedWithClients.isEmpty()
+        ? null
+        : loss(Kind.REMOTE_SERVER, UNCHECKED_FORMAT, uncheckedWithClients);
   }
 
-  /** A service without its quorum serves only some clients, so no loss of it is a whole one. */
+  /**
+   * Creates a difference. If the source has no quorum, the service reaches only some clients
+   * already, so its loss is downgraded to {@code SERVER}.
+   *
+   * @param format the text, with the service's name as its first argument and {@code servers} as
+   *     its second
+   */
   private Difference loss(Kind kind, String format, String servers) {
     return new Difference(
-        here.quorum() || kind == Kind.REMOTE_SERVER ? kind : Kind.SERVER,
-        successor.name() + " " + format.formatted(names.label(here.key()), servers));
+        source.quorum() || kind == Kind.REMOTE_SERVER ? kind : Kind.SERVER,
+        successor.name() + " " + format.formatted(names.label(source.key()), servers));
   }
 
-  /** Whether clients would depend on a server of the successor, unless they run that risk now. */
-  private boolean isNeededChecked(Server server) {
-    Server old = ours.get(server.key());
-    return (sameSite && hasClients(old))
-        || (here.quorum() && server.scheduled() && (old == null || !old.presumed()));
+  /**
+   * Returns whether clients would depend on this server of the successor. New clients do not count
+   * if the server is unchecked at the source too, because they run that risk already.
+   */
+  private boolean needsCheckResult(Server server) {
+    Server atSource = sourceServers.get(server.key());
+    return (sameSite && hasClients(atSource))
+        || (source.quorum() && server.scheduled() && (atSource == null || !atSource.presumed()));
   }
 
-  private boolean isInDoubt(Server server) {
-    Server other = theirs.get(server.key());
-    if (other == null) {
+  /**
+   * Returns whether the directors disagree about a server in a way that the successor's next checks
+   * may resolve.
+   */
+  private boolean isUnsettled(Server server) {
+    Server atTarget = targetServers.get(server.key());
+    if (atTarget == null) {
       return false;
     }
-    return (hasClients(server) || getsClients(server))
-        ? other.presumed() || isWorseThere(server)
-        : !server.up() && other.presumed() && other.scheduled();
+    return (hasClients(server) || getsNewClients(server))
+        ? atTarget.presumed() || isWorseAtTarget(server)
+        : !server.up() && atTarget.presumed() && atTarget.scheduled();
   }
 
-  private static boolean getsClients(Server server) {
+  private static boolean getsNewClients(Server server) {
     return server.up() && server.scheduled();
   }
 
@@ -131,30 +173,40 @@ final class ServiceComparison {
     return server != null && server.busy() && (server.up() || server.alive());
   }
 
-  /** A drain keeps a server in the table of a director that does not reach it. */
-  private boolean isWorseThere(Server server) {
-    Server other = theirs.get(server.key());
-    return other == null || (server.up() && !other.up()) || (server.alive() && !other.alive());
+  /**
+   * Compares {@code alive} as well as {@code up}, because a draining server stays up even on a
+   * director that cannot reach it.
+   */
+  private boolean isWorseAtTarget(Server server) {
+    Server atTarget = targetServers.get(server.key());
+    return atTarget == null
+        || (server.up() && !atTarget.up())
+        || (server.alive() && !atTarget.alive());
   }
 
-  /** Names those of some servers that are missing or down at the successor; empty: none is. */
-  private String worseThere(Predicate<Server> which) {
-    String place = successor.isLocal() ? "here" : "there";
-    return Objections.some(
-        here.servers().stream()
-            .filter(which.and(this::isWorseThere))
+  /**
+   * Describes the selected servers that are missing or down at the successor. The text is empty if
+   * there are none.
+   */
+  private String describeWorseAtTarget(Predicate<Server> selected) {
+    String where = successor.isLocal() ? "here" : "there";
+    return HandoverMessages.abbreviate(
+        source.servers().stream()
+            .filter(selected.and(this::isWorseAtTarget))
             .map(s ->
-                label(s) + (theirs.containsKey(s.key()) ? " is down " : " is missing ") + place)
+                label(s)
+                    + (targetServers.containsKey(s.key()) ? " is down " : " is missing ")
+                    + where)
             .toList(),
         ", ");
   }
 
-  private String list(Service service, Predicate<Server> which) {
-    return Objections.some(
-        service.servers().stream().filter(which).map(this::label).toList(), ", ");
+  private String listServers(Service service, Predicate<Server> selected) {
+    return HandoverMessages.abbreviate(
+        service.servers().stream().filter(selected).map(this::label).toList(), ", ");
   }
 
   private String label(Server server) {
-    return names.label(here.key(), server.key());
+    return names.label(source.key(), server.key());
   }
 }

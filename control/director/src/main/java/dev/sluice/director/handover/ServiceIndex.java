@@ -12,45 +12,54 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A director's services by key and by address. A drain compares them for each instance or announced
- * address, and must not read all services each time.
+ * Indexes the services in one director's health report by key and by address.
+ *
+ * <p>A drain compares directors once for each VRRP group and each announced address. {@link
+ * HealthReports} builds this index so that those comparisons do not each scan all services.
  */
 final class ServiceIndex {
-  private final List<Service> all;
+  private final List<Service> services;
   private final Map<VirtualServer.Key, Service> byKey = new HashMap<>();
 
-  // Positions in the list of all.
+  // These hold indexes into the list of services, so that results can keep its order.
   private final Map<InetAddress, List<Integer>> byAddress = new HashMap<>();
-  private final List<Integer> byMark = new ArrayList<>();
+  private final List<Integer> markServices = new ArrayList<>();
 
-  ServiceIndex(List<Service> all) {
-    this.all = all;
-    for (int i = 0; i < all.size(); i++) {
-      VirtualServer.Key key = all.get(i).key();
-      byKey.put(key, all.get(i));
+  ServiceIndex(List<Service> services) {
+    this.services = services;
+    for (int i = 0; i < services.size(); i++) {
+      VirtualServer.Key key = services.get(i).key();
+      byKey.put(key, services.get(i));
       if (key.mark() == 0) {
         byAddress.computeIfAbsent(key.address(), _ -> new ArrayList<>()).add(i);
       } else {
-        byMark.add(i);
+        markServices.add(i);
       }
     }
   }
 
-  /** Null: the director has no such service. */
+  /** Returns the service with this key, or null if the director has none. */
   @Nullable Service get(VirtualServer.Key key) {
     return byKey.get(key);
   }
 
-  /** The services by firewall mark that another director does not have. */
-  List<Service> marksMissingFrom(ServiceIndex other) {
-    return byMark.stream().map(all::get).filter(s -> other.get(s.key()) == null).toList();
+  /** Returns the firewall-mark services that the other director does not have. */
+  List<Service> markServicesMissingFrom(ServiceIndex other) {
+    return markServices.stream()
+        .map(services::get)
+        .filter(s -> other.get(s.key()) == null)
+        .toList();
   }
 
-  /** The services that clients of these addresses come to, in the director's order. */
-  List<Service> of(Set<InetAddress> addresses, AddressServices finder) {
-    List<Integer> found = new ArrayList<>();
-    addresses.forEach(address -> found.addAll(byAddress.getOrDefault(address, List.of())));
-    byMark.stream().filter(i -> finder.isFor(all.get(i).key(), addresses)).forEach(found::add);
-    return found.stream().sorted().map(all::get).toList();
+  /**
+   * Returns the services that receive the clients of these addresses, in the order of the report.
+   */
+  List<Service> servicesOf(Set<InetAddress> addresses, AddressServices addressServices) {
+    List<Integer> indexes = new ArrayList<>();
+    addresses.forEach(address -> indexes.addAll(byAddress.getOrDefault(address, List.of())));
+    markServices.stream()
+        .filter(i -> addressServices.isFor(services.get(i).key(), addresses))
+        .forEach(indexes::add);
+    return indexes.stream().sorted().map(services::get).toList();
   }
 }

@@ -15,6 +15,7 @@ import dev.sluice.director.cluster.Revisions;
 import dev.sluice.director.cluster.ServiceSurvey;
 import dev.sluice.director.election.Instances;
 import dev.sluice.director.floating.FloatingAddresses;
+import dev.sluice.director.handover.HandoverPlan.PreparePeers;
 import dev.sluice.director.readiness.AddressServices;
 import dev.sluice.director.readiness.Drains;
 import dev.sluice.director.readiness.Readiness;
@@ -33,98 +34,149 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The parts of a director that an order is judged by. */
+/**
+ * Gives the handover rules access to the other parts of the director, and offers the queries that
+ * several rules share.
+ *
+ * <p>The components are the live, mutable parts rather than a snapshot, and the rules also publish
+ * their holds and moves through them. The director creates one context at startup. It may be used
+ * only on the core thread.
+ *
+ * @param configuration supplies the active configuration
+ * @param instances the local VRRP instances
+ * @param peers the other directors, as connection sync sees them
+ * @param revisions the configuration revision of each director
+ * @param announcements the addresses that are announced as routes
+ * @param siteHealth the health of this director's site
+ * @param drains whether this director or a site is drained
+ * @param readiness which addresses this director cannot serve
+ * @param sources the definitions and names of the services
+ * @param services the service table and the check results
+ * @param localHealth this director's own health report and traffic counters
+ * @param floating the addresses that a provider's API moves
+ */
 public record Situation(
     Supplier<Configuration> configuration,
     Instances instances,
     Peers peers,
     Revisions revisions,
     Announcements announcements,
-    SiteHealth site,
+    SiteHealth siteHealth,
     Drains drains,
     Readiness readiness,
     ServiceSources sources,
     ServiceFlow services,
-    ServiceSurvey survey,
+    ServiceSurvey localHealth,
     FloatingAddresses floating) {
 
-  List<Group> groups() {
-    return Group.of(instances.all());
+  List<InstanceGroup> groups() {
+    return InstanceGroup.partition(instances.all());
   }
 
-  Optional<Peer> peer(InetAddress address) {
+  Optional<Peer> findPeer(InetAddress address) {
     return peers.all().stream().filter(peer -> peer.address().equals(address)).findFirst();
   }
 
   static boolean isDrained(Peer peer) {
-    DirectorSummary its = peer.summary();
-    return its != null && its.standing() != null && its.standing().drained();
+    DirectorSummary summary = peer.summary();
+    return summary != null && summary.standing() != null && summary.standing().drained();
   }
 
-  /** Whether VRRP is told that this director cannot forward an address of a group. */
-  boolean cannotForward(Group group) {
+  /**
+   * Returns whether VRRP has been informed that this director cannot forward an address of the
+   * group.
+   */
+  boolean cannotForward(InstanceGroup group) {
     return group.members().stream().anyMatch(member -> instances.unforwarded(member) != null);
   }
 
-  /** The backup that would take over; null: none is ready. */
-  @Nullable Peer successor(Group group) {
-    return SuccessorChoice.of(group.routers(), peers.ofElection(), null)
+  /**
+   * Returns the backup that would take over the group, or null if there is none or it is not ready.
+   */
+  @Nullable Peer successor(InstanceGroup group) {
+    return SuccessorChoice.predict(group.routers(), peers.ofElection())
             instanceof SuccessorChoice.Successor(Peer peer, List<Peer> _)
         ? peer
         : null;
   }
 
-  /** The same, if it reports that it can forward. */
-  @Nullable Peer ableSuccessor(Group group) {
-    Peer next = successor(group);
-    return next != null && Ability.of(next.summary(), group.addresses()).forwards() ? next : null;
+  /**
+   * Returns the {@link #successor} if it reports that it can forward the group's addresses, and
+   * null otherwise.
+   */
+  @Nullable Peer forwardingSuccessor(InstanceGroup group) {
+    Peer backup = successor(group);
+    return backup != null && Ability.of(backup.summary(), group.addresses()).forwards()
+        ? backup
+        : null;
   }
 
-  /** The services that clients of these addresses come to. */
+  /** Returns a filter for the services that receive the clients of these addresses. */
   Predicate<VirtualServer.Key> servicesOf(Set<InetAddress> addresses) {
-    AddressServices finder = readiness.finder();
-    return service -> finder.isFor(service, addresses);
+    AddressServices addressServices = readiness.finder();
+    return service -> addressServices.isFor(service, addresses);
   }
 
-  /** What a move does to the connections of some services that the next director may not know. */
-  ConnectionFate fate(Predicate<VirtualServer.Key> which) {
-    Configuration now = configuration.get();
-    return new ConnectionFate(
-        survey.connections(which),
-        peers.runs(),
-        now.global().lvs().syncDaemon() != null,
-        now.lvs().settings().contains(new LvsSetting("sloppy_tcp", 1)));
+  /**
+   * Returns what a move does to the connections of the selected services if the successor does not
+   * know them.
+   */
+  ConnectionImpact connectionImpact(Predicate<VirtualServer.Key> selected) {
+    return new ConnectionImpact(localHealth.connections(selected), connectionProtection());
   }
 
-  /** The addresses of the block {@code announce}. */
-  Set<InetAddress> announced() {
-    AnnounceReports now = announcements.reports();
-    return now == null
+  private ConnectionImpact.Protection connectionProtection() {
+    Configuration config = configuration.get();
+    if (peers.runs()) {
+      return ConnectionImpact.Protection.CONNECTION_SYNC;
+    }
+    if (config.global().lvs().syncDaemon() != null) {
+      return ConnectionImpact.Protection.IPVS_SYNC_DAEMON;
+    }
+    return config.lvs().settings().contains(new LvsSetting("sloppy_tcp", 1))
+        ? ConnectionImpact.Protection.SLOPPY_TCP
+        : ConnectionImpact.Protection.NONE;
+  }
+
+  /**
+   * Returns the addresses of the {@code announce} block, whether or not they currently have a
+   * route.
+   */
+  Set<InetAddress> announcedAddresses() {
+    AnnounceReports routes = announcements.reports();
+    return routes == null
         ? Set.of()
-        : now.addresses().stream().map(Announcement::address).collect(Collectors.toSet());
+        : routes.addresses().stream().map(Announcement::address).collect(Collectors.toSet());
   }
 
-  /** The packets that had come to these addresses when the counters were read. */
-  long announcedPackets() {
-    return survey.packets(servicesOf(announced()));
+  /**
+   * Returns how many packets the announced addresses had received when the counters were last read.
+   */
+  long announcedPacketCount() {
+    return localHealth.packets(servicesOf(announcedAddresses()));
   }
 
-  /** Whether a master offers its addresses. */
-  boolean isOffering() {
+  /**
+   * Returns whether a local master has advertised priority 0 and waits for a backup to take over.
+   */
+  boolean isResigning() {
     return instances.all().stream().anyMatch(Instance::offering);
   }
 
-  /** Whether a server of an announced address is reached by full NAT. */
-  boolean usesFullNat() {
-    Predicate<VirtualServer.Key> announced = servicesOf(announced());
+  /** Returns whether a service on an announced address reaches one of its servers by full NAT. */
+  boolean announcesFullNatService() {
+    Predicate<VirtualServer.Key> announced = servicesOf(announcedAddresses());
     return services.inForce().services().stream()
         .filter(service -> announced.test(service.key()))
         .flatMap(service -> service.reals().stream())
         .anyMatch(real -> real.method() == ForwardingMethod.FULLNAT);
   }
 
-  /** Why taking addresses back would break connections; null: it would not. */
-  @Nullable String obstacleToReturn() {
+  /**
+   * Returns a refusal if this director must not take addresses back because it lacks some of the
+   * peers' connections, and null otherwise.
+   */
+  @Nullable String syncRefusalOfReturn() {
     if (!peers.runs()) {
       return null;
     }
@@ -134,55 +186,74 @@ public record Situation(
         || all.stream().anyMatch(peer -> peer.taking().shortfall() != null)) {
       return "the other director's connections are not all in sync here, and would break:"
           + " 'sluice get peers' says why"
-          + SiteMove.FORCE;
+          + HandoverMessages.FORCE_HINT;
     }
     return null;
   }
 
-  /** Whether an instance was elected since a plan was judged, or another backup may win by now. */
-  boolean hasUntestedSuccessor(Plan plan) {
-    return plan.hasElected(instances.all())
-        || (plan.preparation() instanceof Plan.Followers(List<InetAddress> tested, boolean required)
+  /**
+   * Returns whether a plan is stale, because a local instance has become master since the
+   * evaluation or a backup that was not evaluated may win the election.
+   */
+  boolean needsReevaluation(HandoverPlan plan) {
+    return plan.hasNewlyElected(instances.all())
+        || (plan.preparation()
+                instanceof PreparePeers(List<InetAddress> evaluated, boolean required)
             && required
-            && plan.reported().stream().anyMatch(group -> mayGoElsewhere(group, tested)));
+            && plan.reportedGroups().stream()
+                .anyMatch(group -> mayElectOtherThan(group, evaluated)));
   }
 
-  private boolean mayGoElsewhere(Group group, List<InetAddress> tested) {
-    return !(SuccessorChoice.forOrder(group.routers(), peers.ofElection(), null, false)
-            instanceof SuccessorChoice.Successor(Peer _, List<Peer> possible)
-        && possible.stream().map(Peer::address).allMatch(tested::contains));
+  private boolean mayElectOtherThan(InstanceGroup group, List<InetAddress> evaluated) {
+    return !(SuccessorChoice.forCommand(group.routers(), peers.ofElection(), /* force= */ false)
+            instanceof SuccessorChoice.Successor(Peer _, List<Peer> possibleWinners)
+        && possibleWinners.stream().map(Peer::address).allMatch(evaluated::contains));
   }
 
-  /** Has the peers prepare for our return; one that does not tell of itself cannot. */
-  Plan.Preparation forReturn(boolean unasked) {
-    return unasked || !peers.runs() ? new Plan.Unprepared() : new Plan.Followers(heard(), false);
+  /**
+   * Returns the preparation for taking addresses back. Only peers that send summaries can take part
+   * in it.
+   */
+  HandoverPlan.Preparation preparationForReturn() {
+    return peers.runs()
+        ? PreparePeers.bestEffort(reportingPeers())
+        : new HandoverPlan.NoPreparation();
   }
 
-  /** The peers that tell of themselves. */
-  List<InetAddress> heard() {
-    return peersThat(_ -> true);
+  /** Returns the {@link #preparationForReturn}, or no preparation if the command skips it. */
+  HandoverPlan.Preparation preparationForReturnUnless(boolean skip) {
+    return skip ? new HandoverPlan.NoPreparation() : preparationForReturn();
   }
 
-  List<InetAddress> peersThat(Predicate<DirectorSummary> say) {
+  /** Returns the peers from which this director has a summary of their state. */
+  List<InetAddress> reportingPeers() {
+    return peersMatching(_ -> true);
+  }
+
+  /** Returns the peers whose summary meets a condition. */
+  List<InetAddress> peersMatching(Predicate<DirectorSummary> condition) {
     return peers.all().stream()
-        .filter(peer -> peer.summary() != null && say.test(peer.summary()))
+        .filter(peer -> peer.summary() != null && condition.test(peer.summary()))
         .map(Peer::address)
         .toList();
   }
 
-  /** The peers that have not confirmed a plan's order about a site. */
-  List<InetAddress> unconfirmed(Plan plan) {
-    List<InetAddress> all = new ArrayList<>();
-    if (plan.drain() instanceof Plan.OfSite(String site)) {
-      peers.all().forEach(peer -> all.add(peer.address()));
-      all.removeAll(peersThat(peer -> peer.orders().drained(site) != plan.comesBack()));
+  /**
+   * Returns the peers whose summary does not show the plan's drain or undrain of a site yet. The
+   * list is empty for other plans.
+   */
+  List<InetAddress> unconfirmedPeers(HandoverPlan plan) {
+    List<InetAddress> unconfirmed = new ArrayList<>();
+    if (plan.drain() instanceof HandoverPlan.SiteDrain(String site)) {
+      peers.all().forEach(peer -> unconfirmed.add(peer.address()));
+      unconfirmed.removeAll(peersMatching(peer -> peer.orders().drained(site) != plan.isReturn()));
     }
-    return all;
+    return unconfirmed;
   }
 
-  /** Until when a plan waits for providers to move the floating addresses of its instances. */
-  long providersAwaitedUntil(Plan plan) {
+  /** Returns the time until which a plan waits for the providers to move its floating addresses. */
+  long providerDeadline(HandoverPlan plan) {
     return floating.awaitedUntil(
-        plan.reported().stream().flatMap(group -> group.names().stream()).toList());
+        plan.reportedGroups().stream().flatMap(group -> group.names().stream()).toList());
   }
 }

@@ -5,40 +5,61 @@ import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.port.Moment;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.DirectorSummary.State;
-import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.sync.SyncSnapshot.Peer;
+import dev.sluice.sync.SyncSnapshot.Stage;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Makes a stop a handover where {@code drain director} would be accepted. It is never refused, and
- * stores nothing. Instances are not told to leave, as they would become BACKUP and run its notify
- * scripts: the end of VRRP moves them, once the peers are prepared.
+ * Turns a stop of the daemon into a graceful handover, provided that {@code drain director} would
+ * be accepted at that moment.
  *
- * <pre>
- * REQUESTED  there are clients here, and a peer to ask ........... PREPARING; else LEAVING
- * PREPARING  {@link Handover} has ended, no successor or no time is left . LEAVING
- * LEAVING    floating addresses move; VRRP ends; the peers get the last connections
- * </pre>
+ * <p>Unlike a drain, a stop is never refused and stores nothing. It also does not ask the instances
+ * to leave, because they would become BACKUP and run the notify scripts of that state. Instead the
+ * peers prepare first, and the shutdown of VRRP then moves the addresses.
+ *
+ * <ol>
+ *   <li>RUNNING changes to REQUESTED on {@link #request}.
+ *   <li>REQUESTED changes to PREPARING if this director has clients and a peer to ask, and to
+ *       LEAVING otherwise.
+ *   <li>PREPARING changes to LEAVING when {@link Handover} has finished, the successors are gone,
+ *       or the time is up.
+ *   <li>In LEAVING the floating addresses move, VRRP ends, and the peers receive the last
+ *       connections.
+ * </ol>
+ *
+ * <p>The director and {@link Handover} call this class on the core thread.
  */
 public final class StopRules {
-  /** The longest that a stop waits for providers. The systemd unit allows 60 s for all of it. */
+  /**
+   * The maximum time that a stop waits for the providers of floating addresses. The systemd unit
+   * allows 60 s for the whole stop.
+   */
   public static final Duration PROVIDER_LIMIT = Duration.ofSeconds(45);
 
-  /** The most that the handover adds to a stop. */
+  /** The maximum time that the handover adds to a stop. */
   public static final Duration HANDOVER_LIMIT = Duration.ofSeconds(3);
 
-  /** The part of it for the peers' answers, and for the routers. */
+  /** The part of {@link #HANDOVER_LIMIT} for waiting on the peers and the routers. */
   public static final Duration PREPARATION_LIMIT = Duration.ofSeconds(2);
 
-  /** The part of it that is kept for the last connections, which sync only finds by scanning. */
-  private static final long LAST_SCANS_NANOS = Moment.SECOND * 3 / 10;
+  /**
+   * The part of {@link #HANDOVER_LIMIT} that is reserved for the last connections, which sync finds
+   * only by scanning the table.
+   */
+  private static final long FINAL_SCAN_RESERVE_NANOS = Moment.SECOND * 3 / 10;
 
-  /** Gateways take a moment to follow the successor, and the daemon to notice an end. */
-  private static final long MOMENT_NANOS = Moment.SECOND / 10;
+  /**
+   * The time that gateways need to switch to the successor, and that the daemon needs to notice the
+   * end of a wait.
+   */
+  private static final long MARGIN_NANOS = Moment.SECOND / 10;
 
-  private static final DirectorOrder DRAIN = new DirectorOrder(false, false, true, false);
+  /** The command as which a stop is evaluated. */
+  private static final DirectorOrder PLAIN_DRAIN =
+      new DirectorOrder(
+          /* back= */ false, /* force= */ false, /* waits= */ true, /* dryRun= */ false);
 
   private enum Phase {
     RUNNING,
@@ -47,34 +68,38 @@ public final class StopRules {
     LEAVING
   }
 
-  private final Situation now;
+  private final Situation context;
   private Phase phase = Phase.RUNNING;
   private long requestedAt;
   private boolean mayHandOver;
-  private boolean handsOver;
+  private boolean handoverAccepted;
   private boolean mayStop;
 
-  /** What the preparation has left of {@link #HANDOVER_LIMIT}. */
+  /** The part of {@link #HANDOVER_LIMIT} that is left after the preparation. */
   private long remainingNanos;
 
-  private long releasedAt = Moment.NEVER;
-  private long sendsUntil = Moment.NEVER;
-  private boolean sent;
+  private long addressesReleasedAt = Moment.NEVER;
+  private long finalSyncDeadline = Moment.NEVER;
+  private boolean finalSyncDone;
 
-  /** Begins with a daemon that runs. */
-  public StopRules(Situation now) {
-    this.now = now;
+  public StopRules(Situation context) {
+    this.context = context;
   }
 
-  /** The daemon is to stop as soon as {@link #mayStop}. */
-  public void request(boolean mayHandOver, Moment time) {
+  /**
+   * Begins a stop. The daemon continues with it as soon as {@link #mayStop()} returns true.
+   *
+   * @param mayHandOver whether the stop may wait for the peers to prepare
+   */
+  public void request(boolean mayHandOver, Moment now) {
     phase = Phase.REQUESTED;
-    requestedAt = time.nanos();
+    requestedAt = now.nanos();
     this.mayHandOver = mayHandOver;
-    now.instances().freezeStoredSwitchovers();
-    // While a provider may deliver clients here, a former master stands in for a lost successor.
-    if (now.floating().instances().isEmpty()) {
-      now.instances().forbidTakeovers();
+    context.instances().freezeStoredSwitchovers();
+    // With floating addresses, takeovers stay allowed. The provider may still deliver clients here,
+    // so this director has to take over again if its successor fails.
+    if (context.floating().instances().isEmpty()) {
+      context.instances().forbidTakeovers();
     }
   }
 
@@ -82,132 +107,179 @@ public final class StopRules {
     return phase != Phase.RUNNING;
   }
 
-  /** {@link Handover} is free; returns whether it has to ask the peers for this stop. */
-  boolean advance(Moment time) {
-    if (phase == Phase.REQUESTED && mayHandOver && !now.heard().isEmpty() && hasClients()) {
+  /**
+   * Advances a requested stop to its next phase. {@link Handover} calls this whenever no handover
+   * is running.
+   */
+  void onHandoverIdle(Moment now) {
+    if (phase == Phase.REQUESTED
+        && mayHandOver
+        && !context.reportingPeers().isEmpty()
+        && hasClients()) {
       phase = Phase.PREPARING;
     } else if (phase == Phase.REQUESTED || phase == Phase.PREPARING) {
       phase = Phase.LEAVING;
-      remainingNanos = requestedAt + HANDOVER_LIMIT.toNanos() - MOMENT_NANOS - time.nanos();
+      remainingNanos = requestedAt + HANDOVER_LIMIT.toNanos() - MARGIN_NANOS - now.nanos();
     }
-    return isPreparing();
   }
 
+  /** Returns whether this director is a VRRP master or announces a route that attracts clients. */
   private boolean hasClients() {
-    AnnounceReports routes = now.announcements().reports();
-    return now.groups().stream().anyMatch(Group::hasMaster)
+    AnnounceReports routes = context.announcements().reports();
+    return context.groups().stream().anyMatch(InstanceGroup::hasMaster)
         || (routes != null
             && routes.addresses().stream()
-                .anyMatch(one -> one.announced() != null && one.announced().wantsClients()));
+                .anyMatch(a -> a.announced() != null && a.announced().wantsClients()));
   }
 
   boolean isPreparing() {
     return phase == Phase.PREPARING;
   }
 
-  /** Whether the preparation has to end, wherever it stands. */
-  public boolean endsPreparation(Moment time) {
+  /**
+   * Returns whether the preparation must be cut short, because its time is up or no successor is
+   * left.
+   */
+  public boolean endsPreparation(Moment now) {
     return isPreparing()
-        && (time.nanos() >= nextDeadline() || (handsOver && hasClients() && !hasSuccessor()));
+        && (now.nanos() >= nextDeadline() || (handoverAccepted && hasClients() && !hasSuccessor()));
   }
 
-  /** The peers that were fit at the signal may have failed since, or begun to stop, too. */
+  /**
+   * Returns whether any peer can still take over. Peers that were ready when the stop began may
+   * have failed or begun to stop since.
+   */
   private boolean hasSuccessor() {
-    AnnounceReports routes = now.announcements().reports();
-    List<Router> serving =
-        now.groups().stream().filter(Group::hasMaster).flatMap(g -> g.routers().stream()).toList();
-    return now.peers().ofElection().stream()
+    AnnounceReports routes = context.announcements().reports();
+    List<Router> localMasters =
+        context.groups().stream()
+            .filter(InstanceGroup::hasMaster)
+            .flatMap(g -> g.routers().stream())
+            .toList();
+    return context.peers().ofElection().stream()
             .flatMap(peer -> Stream.ofNullable(peer.summary()))
-            .anyMatch(peer -> peer.routers().stream().anyMatch(r -> mayTake(r, serving)))
+            .anyMatch(peer -> peer.routers().stream().anyMatch(r -> canTakeOver(r, localMasters)))
         || (routes != null
             && routes.addresses().stream().anyMatch(a -> !routes.others(a.address()).isEmpty()));
   }
 
-  private static boolean mayTake(Router theirs, List<Router> serving) {
-    return (theirs.state() == State.BACKUP || theirs.state() == State.MASTER)
-        && serving.stream().anyMatch(theirs::isSame);
+  private static boolean canTakeOver(Router peerRouter, List<Router> localMasters) {
+    return (peerRouter.state() == State.BACKUP || peerRouter.state() == State.MASTER)
+        && localMasters.stream().anyMatch(peerRouter::isSame);
   }
 
-  Verdict judge(Inquiry inquiry) {
-    Verdict verdict = new DirectorRules(now, inquiry, DRAIN, now.groups()).judge();
-    // An operator's drain also waits for an obstacle to pass; a stop only waits for the answers.
-    if (verdict instanceof Verdict.Wait(Verdict.End refusal)
-        && now.peers().all().stream().noneMatch(inquiry::awaits)) {
+  /**
+   * Evaluates the stop as a drain. If the drain is accepted, records that and returns its plan
+   * without the VRRP groups.
+   */
+  HandoverDecision evaluate(HealthReports reports) {
+    HandoverDecision decision =
+        new DirectorDrainRules(context, reports, PLAIN_DRAIN, context.groups()).evaluate();
+    // An operator's drain also waits for a blocker to clear. A stop waits only for missing reports.
+    if (decision instanceof HandoverDecision.Wait(HandoverDecision.Finish refusal)
+        && context.peers().all().stream().noneMatch(reports::isPending)) {
       return refusal;
     }
-    if (!(verdict instanceof Verdict.Go(Plan plan))) {
-      return verdict; // a wait ends with PREPARATION_LIMIT
+    if (!(decision instanceof HandoverDecision.Proceed(HandoverPlan plan))) {
+      // If this is a wait, the timeout of the preparation ends it.
+      return decision;
     }
-    handsOver = true;
-    Plan.Drain drain = plan.drain() instanceof Plan.NoDrain ? plan.drain() : new Plan.ForStop();
-    return new Verdict.Go(
-        new Plan(
-            plan.direction(), plan.preparation(), List.of(), List.of(), drain, null, List.of()));
+    handoverAccepted = true;
+    HandoverPlan.Drain drain =
+        plan.drain() instanceof HandoverPlan.NoDrain ? plan.drain() : new HandoverPlan.StopDrain();
+    return new HandoverDecision.Proceed(
+        new HandoverPlan(
+            plan.direction(),
+            plan.preparation(),
+            List.of(),
+            List.of(),
+            drain,
+            /* impact= */ null,
+            List.of()));
   }
 
-  /** Whether this stop is a handover; then it stays one until the daemon has ended. */
-  boolean handsOver() {
-    return handsOver;
+  /**
+   * Returns whether this stop has been accepted as a handover. Once true, it stays true until the
+   * daemon exits.
+   */
+  boolean isHandover() {
+    return handoverAccepted;
   }
 
   /**
    * Decides whether VRRP may end.
    *
-   * @param moved whether no handover runs, and no provider is awaited
+   * @param movesComplete whether no handover is running and no provider is being waited for
    */
-  public void reconcile(boolean moved, Moment time) {
-    boolean before = mayStop;
+  public void reconcile(boolean movesComplete, Moment now) {
+    boolean couldStop = mayStop;
     mayStop =
-        phase == Phase.LEAVING && (moved || time.nanos() >= requestedAt + PROVIDER_LIMIT.toNanos());
-    if (mayStop && !before) {
-      now.floating().warnOfStop();
+        phase == Phase.LEAVING
+            && (movesComplete || now.nanos() >= requestedAt + PROVIDER_LIMIT.toNanos());
+    if (mayStop && !couldStop) {
+      context.floating().warnOfStop();
     }
   }
 
+  /** Returns whether the wait for peers and providers is over, so that the daemon may end VRRP. */
   public boolean mayStop() {
     return mayStop;
   }
 
-  /** How long masters keep their addresses after priority 0, unless a successor speaks. */
+  /**
+   * Returns how long masters keep their addresses after advertising priority 0, unless a
+   * successor's advert arrives earlier.
+   */
   public Duration successorWait() {
-    return handsOver && hasSuccessor()
-        ? Duration.ofNanos(Math.max(0, remainingNanos - LAST_SCANS_NANOS))
+    return handoverAccepted && hasSuccessor()
+        ? Duration.ofNanos(Math.max(0, remainingNanos - FINAL_SCAN_RESERVE_NANOS))
         : Duration.ZERO;
   }
 
-  /** VRRP and the announcements end now. */
-  public void onStopping(Moment time) {
+  /**
+   * Records that VRRP and the announcements are ending, and starts the timeout for sending the last
+   * connections.
+   */
+  public void onStopping(Moment now) {
     phase = isRequested() ? Phase.LEAVING : phase;
-    sendsUntil = handsOver ? time.nanos() + remainingNanos : Moment.NEVER;
+    finalSyncDeadline = handoverAccepted ? now.nanos() + remainingNanos : Moment.NEVER;
   }
 
-  /** No address is left on this machine. */
-  public void onReleased(Moment time) {
-    releasedAt = time.nanos();
+  /** Records that no VIP is left on this host. */
+  public void onReleased(Moment now) {
+    addressesReleasedAt = now.nanos();
   }
 
-  /** Finds out whether the peers have the connections that began here until the end. */
-  public void reconcileSending(Moment time) {
-    sent |=
-        time.nanos() >= sendsUntil
-            || (releasedAt != Moment.NEVER && now.peers().all().stream().allMatch(this::hasAll));
+  /**
+   * Ends the final sync once the peers have every connection that began here, or its deadline has
+   * passed.
+   */
+  public void reconcileSending(Moment now) {
+    finalSyncDone |=
+        now.nanos() >= finalSyncDeadline
+            || (addressesReleasedAt != Moment.NEVER
+                && context.peers().all().stream().allMatch(this::isFinalSyncDoneFor));
   }
 
-  private boolean hasAll(Peer peer) {
-    return peer.giving().stage() != SyncSnapshot.Stage.IN_STEP
-        || now.peers().isKnownAfter(peer.giving(), releasedAt + MOMENT_NANOS);
+  /** A peer that is not in sync is not waited for. */
+  private boolean isFinalSyncDoneFor(Peer peer) {
+    return peer.giving().stage() != Stage.IN_STEP
+        || context.peers().isKnownAfter(peer.giving(), addressesReleasedAt + MARGIN_NANOS);
   }
 
-  /** Whether sync may end. */
+  /** Returns whether connection sync may end. */
   public boolean hasSentAll() {
-    return !handsOver || sent;
+    return !handoverAccepted || finalSyncDone;
   }
 
-  /** For the providers' limit, the director's tick of each second is soon enough. */
+  /**
+   * Returns the end of the current wait. {@link #PROVIDER_LIMIT} is left out, because the
+   * director's tick of one second is precise enough for it.
+   */
   public long nextDeadline() {
     if (isPreparing()) {
       return requestedAt + PREPARATION_LIMIT.toNanos();
     }
-    return sent ? Moment.NEVER : sendsUntil;
+    return finalSyncDone ? Moment.NEVER : finalSyncDeadline;
   }
 }

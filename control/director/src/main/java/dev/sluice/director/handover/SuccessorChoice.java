@@ -15,75 +15,88 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which director takes over when this one leaves: VRRP gives the addresses to the backup with the
- * highest priority, and nobody can choose another one. Pure.
+ * Predicts which peer becomes master when this director resigns, or explains why it should not
+ * resign.
+ *
+ * <p>VRRP gives the addresses to the backup with the highest priority, and the master cannot choose
+ * another one. A handover is therefore safe only if that backup is ready, and {@code --to} can only
+ * verify the prediction. The static methods are pure functions of the peers' summaries.
  */
 sealed interface SuccessorChoice {
   /**
-   * It will be this one, and it is ready.
+   * The peer will take over, and is ready.
    *
-   * @param possible it and all with the same priority, whose timers end together
+   * @param possibleWinners the peer and all others with the same priority, any of which may win
+   *     because their timers expire together
    */
-  record Successor(Peer peer, List<Peer> possible) implements SuccessorChoice {
+  record Successor(Peer peer, List<Peer> possibleWinners) implements SuccessorChoice {
     Successor(Peer peer) {
       this(peer, List.of(peer));
     }
   }
 
   /**
-   * Nobody should leave now.
+   * This director should not resign at present.
    *
-   * @param reason in a sentence part, with the remedy
-   * @param passes whether waiting may help
+   * @param reason a clause for the operator, including the remedy
+   * @param mayClear whether the reason may go away shortly, so that waiting is worthwhile
    */
-  record Refusal(String reason, boolean passes) implements SuccessorChoice {}
+  record Refusal(String reason, boolean mayClear) implements SuccessorChoice {}
 
   /**
-   * Another director, as it stands.
+   * A peer's prospects in the election.
    *
-   * @param obstacle why it cannot or should not take over; null: it can
-   * @param passes whether that may be over in a moment
-   * @param priority in the election; 0: it does not take part; -1: not known
+   * @param blocker why the peer cannot or should not take over, or null if it is ready
+   * @param mayClear whether the blocker may go away shortly
+   * @param priority the peer's lowest effective priority in the group, {@link #NOT_IN_ELECTION} or
+   *     {@link #UNKNOWN_PRIORITY}
    */
   record Candidate(
-      Peer peer, String name, @Nullable String obstacle, boolean passes, int priority) {
+      Peer peer, String name, @Nullable String blocker, boolean mayClear, int priority) {
+    private static final int NOT_IN_ELECTION = 0;
+    private static final int UNKNOWN_PRIORITY = -1;
+
     private static Candidate of(Peer peer, List<Router> leaving) {
       DirectorSummary summary = peer.summary();
       String address = Addresses.text(peer.address());
       if (summary == null) {
-        return new Candidate(peer, address, silence(peer), !peer.tried(), -1);
+        return new Candidate(
+            peer, address, describeMissingSummary(peer), !peer.tried(), UNKNOWN_PRIORITY);
       }
       String name = summary.name() + " (" + address + ")";
       int priority = 255;
       for (Router router : leaving) {
-        Router there = summary.routers().stream().filter(router::isSame).findFirst().orElse(null);
-        String obstacle = there == null ? missing(router) : obstacle(there);
-        if (there == null || obstacle != null) {
-          return new Candidate(peer, name, obstacle, false, 0);
+        Router peerRouter =
+            summary.routers().stream().filter(router::isSame).findFirst().orElse(null);
+        String blocker =
+            peerRouter == null ? describeMissingRouter(router) : stateBlocker(peerRouter);
+        if (peerRouter == null || blocker != null) {
+          return new Candidate(peer, name, blocker, /* mayClear= */ false, NOT_IN_ELECTION);
         }
-        boolean barred = Ability.of(summary, there.addresses()).isBarred();
-        priority = Math.min(priority, barred ? 1 : there.priority());
+        // A backup that cannot forward takes over only after all others.
+        boolean ineligible = Ability.of(summary, peerRouter.addresses()).isBarred();
+        priority = Math.min(priority, ineligible ? 1 : peerRouter.priority());
       }
       String shortfall = peer.giving().shortfall();
-      String lack =
+      String syncBlocker =
           shortfall == null
               ? "has not received all connections yet"
-              : shortfall + "; 'sluice status' says what to do" + SiteMove.FORCE;
-      boolean ready = peer.giving().stage() == Stage.IN_STEP;
-      return new Candidate(peer, name, ready ? null : lack, !ready, priority);
+              : shortfall + "; 'sluice status' says what to do" + HandoverMessages.FORCE_HINT;
+      boolean inSync = peer.giving().stage() == Stage.IN_STEP;
+      return new Candidate(peer, name, inSync ? null : syncBlocker, !inSync, priority);
     }
 
-    private static String silence(Peer peer) {
+    private static String describeMissingSummary(Peer peer) {
       return switch (peer.taking().stage()) {
         case APART ->
-            // The reason may begin with the same words, which are then not repeated.
+            // The sync driver's reason may begin with the same words, which are then not repeated.
             ("does not answer: " + peer.taking().reason()).replace(": it does not answer", "");
         case SNAPSHOT -> "has only just connected";
         case IN_STEP -> "does not report its VRRP state: upgrade its sluice, or use --force";
       };
     }
 
-    private static String missing(Router router) {
+    private static String describeMissingRouter(Router router) {
       return "has no vrrp_instance with virtual_router_id "
           + router.id()
           + router.addresses().stream()
@@ -92,8 +105,8 @@ sealed interface SuccessorChoice {
               .orElse("");
     }
 
-    private static @Nullable String obstacle(Router there) {
-      return switch (there.state()) {
+    private static @Nullable String stateBlocker(Router peerRouter) {
+      return switch (peerRouter.state()) {
         case BACKUP -> null;
         case FAULT -> "is in FAULT: 'sluice status' there says why";
         case INIT -> "is starting or stopping";
@@ -105,10 +118,14 @@ sealed interface SuccessorChoice {
       DirectorSummary summary = peer.summary();
       return summary != null
           && summary.routers().stream()
-              .filter(there -> there.state() == DirectorSummary.State.MASTER)
-              .anyMatch(there -> leaving.stream().anyMatch(there::isSame));
+              .filter(router -> router.state() == DirectorSummary.State.MASTER)
+              .anyMatch(router -> leaving.stream().anyMatch(router::isSame));
     }
 
+    /**
+     * Returns whether the argument is the peer's address, its host name, or that name without its
+     * domain.
+     */
     private boolean isNamed(String wanted) {
       DirectorSummary summary = peer.summary();
       String host = summary == null ? "" : summary.name().toLowerCase(Locale.ROOT);
@@ -117,103 +134,137 @@ sealed interface SuccessorChoice {
           || (!host.isEmpty() && (host.equals(lower) || host.startsWith(lower + ".")));
     }
 
-    private String asRival() {
-      return name + " might take over instead, as it " + obstacle;
+    private String describeAsUnexpectedWinner() {
+      return name + " might take over instead, as it " + blocker;
     }
 
     private Refusal refusal() {
-      return new Refusal(name + " " + obstacle, passes);
+      return new Refusal(name + " " + blocker, mayClear);
     }
   }
 
   /**
-   * The choice.
+   * Predicts the successor when any peer is acceptable.
    *
-   * @param leaving our instances that leave together
-   * @param to the director that is wanted; null: any
+   * @param leaving the local instances that resign together
    */
-  static SuccessorChoice of(List<Router> leaving, List<Peer> peers, @Nullable String to) {
-    List<Candidate> all = peers.stream().map(peer -> Candidate.of(peer, leaving)).toList();
-    if (all.isEmpty()) {
+  static SuccessorChoice predict(List<Router> leaving, List<Peer> peers) {
+    return predict(leaving, peers, null);
+  }
+
+  /**
+   * Predicts the successor, and refuses if it is not the requested one.
+   *
+   * @param requested the director that {@code --to} names, or null if any is acceptable
+   */
+  static SuccessorChoice predict(
+      List<Router> leaving, List<Peer> peers, @Nullable String requested) {
+    List<Candidate> candidates = peers.stream().map(peer -> Candidate.of(peer, leaving)).toList();
+    if (candidates.isEmpty()) {
       return new Refusal(
           "no other director is known here; add it to connection_sync, or use --force to"
               + " leave the addresses to any router that responds",
-          false);
+          /* mayClear= */ false);
     }
-    // It may have yielded a moment ago, and would then take over before the one that is chosen.
-    for (Candidate candidate : all) {
-      if (all.size() > 1 && candidate.isMaster(leaving)) {
-        return new Refusal(candidate.name() + " " + candidate.obstacle(), true);
+    // A peer that reports MASTER may have yielded a moment ago. It would then take over ahead of
+    // the predicted successor.
+    for (Candidate candidate : candidates) {
+      if (candidates.size() > 1 && candidate.isMaster(leaving)) {
+        return new Refusal(candidate.name() + " " + candidate.blocker(), /* mayClear= */ true);
       }
     }
-    return to == null ? best(all) : named(all, to);
+    return requested == null
+        ? chooseByPriority(candidates)
+        : verifyRequested(candidates, requested);
   }
 
-  /** The choice for an order, which can wait until no untested director may win the election. */
-  static SuccessorChoice forOrder(
-      List<Router> leaving, List<Peer> peers, @Nullable String to, boolean force) {
-    SuccessorChoice choice = of(leaving, peers, to);
+  /** Predicts the successor for a command that names none. */
+  static SuccessorChoice forCommand(List<Router> leaving, List<Peer> peers, boolean force) {
+    return forCommand(leaving, peers, null, force);
+  }
+
+  /**
+   * Predicts the successor for an operator's command. Unlike a failing master, a command can afford
+   * to wait. Unless it is forced, it is therefore also refused while a peer that cannot be
+   * evaluated yet might win the election.
+   */
+  static SuccessorChoice forCommand(
+      List<Router> leaving, List<Peer> peers, @Nullable String requested, boolean force) {
+    SuccessorChoice choice = predict(leaving, peers, requested);
     if (force || choice instanceof Refusal) {
       return choice;
     }
     for (Peer peer : peers) {
       if (isInTransition(peer, leaving)) {
-        return new Refusal(Candidate.of(peer, leaving).asRival() + SiteMove.FORCE, true);
+        String reason = Candidate.of(peer, leaving).describeAsUnexpectedWinner();
+        return new Refusal(reason + HandoverMessages.FORCE_HINT, /* mayClear= */ true);
       }
     }
     return choice;
   }
 
-  /** Whether a peer is connected but has not reported yet, or its VRRP is starting or stopping. */
+  /**
+   * Returns whether a peer is connected but has not sent its summary yet, or its VRRP is starting
+   * or stopping.
+   */
   private static boolean isInTransition(Peer peer, List<Router> leaving) {
     DirectorSummary summary = peer.summary();
-    Stage taking = peer.taking().stage();
+    Stage inbound = peer.taking().stage();
     return summary == null
-        ? taking == Stage.SNAPSHOT
-            || (taking == Stage.APART && peer.giving().stage() != Stage.APART)
+        ? inbound == Stage.SNAPSHOT
+            || (inbound == Stage.APART && peer.giving().stage() != Stage.APART)
         : summary.routers().stream()
-            .filter(there -> there.state() == DirectorSummary.State.INIT)
-            .anyMatch(there -> leaving.stream().anyMatch(there::isSame));
+            .filter(router -> router.state() == DirectorSummary.State.INIT)
+            .anyMatch(router -> leaving.stream().anyMatch(router::isSame));
   }
 
-  private static SuccessorChoice best(List<Candidate> all) {
-    Optional<Candidate> next =
-        all.stream()
-            .filter(c -> c.priority() > 0)
+  /**
+   * Chooses the candidate with the highest priority. All candidates that tie with it must be ready
+   * too.
+   */
+  private static SuccessorChoice chooseByPriority(List<Candidate> candidates) {
+    Optional<Candidate> highest =
+        candidates.stream()
+            .filter(c -> c.priority() > Candidate.NOT_IN_ELECTION)
             .max(Comparator.comparingInt(Candidate::priority));
-    if (next.isEmpty()) {
+    if (highest.isEmpty()) {
       return new Refusal(
-          all.stream().map(c -> c.name() + " " + c.obstacle()).collect(Collectors.joining("; ")),
-          all.stream().anyMatch(Candidate::passes));
+          candidates.stream()
+              .map(c -> c.name() + " " + c.blocker())
+              .collect(Collectors.joining("; ")),
+          candidates.stream().anyMatch(Candidate::mayClear));
     }
-    Candidate winner = next.get();
-    List<Candidate> possible = all.stream().filter(c -> c.priority() == winner.priority()).toList();
-    for (Candidate candidate : possible) {
-      if (candidate.obstacle() != null) {
+    Candidate winner = highest.get();
+    List<Candidate> tied =
+        candidates.stream().filter(c -> c.priority() == winner.priority()).toList();
+    for (Candidate candidate : tied) {
+      if (candidate.blocker() != null) {
         return candidate.refusal();
       }
     }
-    return new Successor(winner.peer(), possible.stream().map(Candidate::peer).toList());
+    return new Successor(winner.peer(), tied.stream().map(Candidate::peer).toList());
   }
 
-  private static SuccessorChoice named(List<Candidate> all, String to) {
-    Candidate wanted = all.stream().filter(c -> c.isNamed(to)).findFirst().orElse(null);
+  /** Accepts the requested director only if it is ready and certain to win the election. */
+  private static SuccessorChoice verifyRequested(List<Candidate> candidates, String requested) {
+    Candidate wanted =
+        candidates.stream().filter(c -> c.isNamed(requested)).findFirst().orElse(null);
     if (wanted == null) {
       return new Refusal(
           "connection_sync names no director "
-              + to
+              + requested
               + "; it has "
-              + all.stream().map(Candidate::name).collect(Collectors.joining(", ")),
-          all.stream().anyMatch(Candidate::passes));
+              + candidates.stream().map(Candidate::name).collect(Collectors.joining(", ")),
+          candidates.stream().anyMatch(Candidate::mayClear));
     }
-    if (wanted.obstacle() != null) {
+    if (wanted.blocker() != null) {
       return wanted.refusal();
     }
-    List<Candidate> others = new ArrayList<>(all);
+    List<Candidate> others = new ArrayList<>(candidates);
     others.remove(wanted);
     for (Candidate other : others) {
-      if (other.priority() < 0) {
-        return new Refusal(other.asRival(), other.passes());
+      if (other.priority() < Candidate.NOT_IN_ELECTION) {
+        return new Refusal(other.describeAsUnexpectedWinner(), other.mayClear());
       }
       if (other.priority() >= wanted.priority()) {
         return new Refusal(
@@ -228,7 +279,7 @@ sealed interface SuccessorChoice {
                 + "; give "
                 + wanted.name()
                 + " the highest one, or leave --to out",
-            false);
+            /* mayClear= */ false);
       }
     }
     return new Successor(wanted.peer());

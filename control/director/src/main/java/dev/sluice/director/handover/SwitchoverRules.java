@@ -2,8 +2,10 @@ package dev.sluice.director.handover;
 
 import dev.sluice.api.Failure;
 import dev.sluice.api.maintenance.MoveResult;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.maintenance.SwitchoverOrder;
-import dev.sluice.director.handover.Plan.Direction;
+import dev.sluice.director.handover.HandoverPlan.Direction;
+import dev.sluice.director.handover.HandoverPlan.PreparePeers;
 import dev.sluice.director.port.Order;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sync.SyncSnapshot.Peer;
@@ -13,68 +15,86 @@ import java.net.InetAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Judges {@code sluice switchover}. */
-record SwitchoverRules(Situation now, Inquiry inquiry) {
+/**
+ * Decides whether {@code sluice switchover} may proceed, and builds its plan. A switchover moves
+ * one VRRP instance, together with its sync group, from this master to a backup.
+ *
+ * <p>Without {@code --force}, the command is refused unless the backup that would win the election
+ * is ready and serves the clients as well as this director. With {@code --back}, the command ends
+ * the standby that a switchover began, and the comparison runs in the other direction. {@link
+ * Handover} creates this record for each evaluation.
+ */
+record SwitchoverRules(
+    Situation context, HealthReports reports, SwitchoverOrder command, boolean dryRun) {
 
-  Verdict judge(SwitchoverOrder order, boolean dryRun) {
-    Group group =
-        now.groups().stream().filter(g -> g.isNamed(order.instance())).findFirst().orElse(null);
+  HandoverDecision evaluate() {
+    InstanceGroup group =
+        context.groups().stream()
+            .filter(g -> g.isNamed(command.instance()))
+            .findFirst()
+            .orElse(null);
     if (group == null) {
-      List<String> names = now.instances().all().stream().map(Instance::name).toList();
+      List<String> names = context.instances().all().stream().map(Instance::name).toList();
       String others =
           names.isEmpty() ? ", nor any other" : "; there is " + String.join(", ", names);
-      return new Verdict.End(
-          new Order.Failed(Failure.unknownInstance("'" + order.instance() + "'" + others)));
+      return new HandoverDecision.Finish(
+          new Order.Failed(Failure.unknownInstance("'" + command.instance() + "'" + others)));
     }
-    return order.back() ? comeBack(group, order, dryRun) : leave(group, order, dryRun);
+    return command.back() ? evaluateReturn(group) : evaluateLeave(group);
   }
 
-  private Verdict leave(Group group, SwitchoverOrder order, boolean dryRun) {
-    String notHere = notMaster(group);
-    if (notHere != null) {
-      return refused(group, notHere);
+  private HandoverDecision evaluateLeave(InstanceGroup group) {
+    String notMaster = whyNotMaster(group);
+    if (notMaster != null) {
+      return refuse(group, notMaster);
     }
-    if (order.force() && order.to() != null) {
-      return refused(group, "with --force the new master cannot be chosen: omit --to");
+    if (command.force() && command.to() != null) {
+      return refuse(group, "with --force the new master cannot be chosen: omit --to");
     }
-    String staying = StayingAddresses.of(List.of(group), now);
-    return switch (SuccessorChoice.forOrder(
-        group.routers(), now.peers().ofElection(), order.to(), order.force())) {
-      case SuccessorChoice.Refusal(String reason, boolean passes) -> {
-        if (!order.force()) {
-          yield refused(group, reason).waitingIf(passes);
+    String fullNatWarning = FullNatWarning.describe(List.of(group), context);
+    return switch (SuccessorChoice.forCommand(
+        group.routers(), context.peers().ofElection(), command.to(), command.force())) {
+      case SuccessorChoice.Refusal(String reason, boolean mayClear) -> {
+        if (!command.force()) {
+          yield refuse(group, reason).deferIf(mayClear);
         }
-        String fate =
-            ConnectionFate.join(now.fate(now.servicesOf(group.addresses())).text(false), staying);
-        yield go(Direction.LEAVE, new Plan.Followers(List.of(), false), group, fate, dryRun, null);
+        // A forced switchover leaves the addresses to whichever router takes them.
+        ConnectionImpact connections =
+            context.connectionImpact(context.servicesOf(group.addresses()));
+        String impact = HandoverMessages.join(connections.warning(), fullNatWarning);
+        yield accept(
+            HandoverPlan.forGroup(
+                Direction.LEAVE, PreparePeers.bestEffort(List.of()), group, impact),
+            /* successor= */ null);
       }
-      case SuccessorChoice.Successor(Peer peer, List<Peer> possible) -> {
-        Objections found =
-            MoveRule.SWITCHOVER.objections(
-                possible.stream().map(to -> inquiry.compare(null, to, group)));
+      case SuccessorChoice.Successor(Peer peer, List<Peer> possibleWinners) -> {
+        MoveBlockers blockers =
+            MoveRule.SWITCHOVER.blockers(
+                possibleWinners.stream()
+                    .map(to -> reports.compare(Node.LOCAL, Node.of(to), group)));
         var preparation =
-            new Plan.Followers(possible.stream().map(Peer::address).toList(), !order.force());
-        Verdict go =
-            go(
-                Direction.LEAVE,
-                preparation,
-                group,
-                found.after(staying),
-                dryRun,
-                Addresses.text(peer.address()));
-        yield found.decide(null, order.force(), reason -> refused(group, reason), go);
+            PreparePeers.requiredUnless(
+                command.force(), possibleWinners.stream().map(Peer::address).toList());
+        var plan =
+            HandoverPlan.forGroup(
+                Direction.LEAVE, preparation, group, blockers.appendWarningsTo(fullNatWarning));
+        yield blockers.decide(
+            command.force(),
+            reason -> refuse(group, reason),
+            accept(plan, Addresses.text(peer.address())));
       }
     };
   }
 
-  private static @Nullable String notMaster(Group group) {
-    for (Instance one : group.members()) {
-      if (one.state() != VrrpState.MASTER) {
-        String state = one.name() + " is " + one.state() + " here, not MASTER";
-        if (one.standsBackSince() != null) {
+  /** Returns a refusal if a member of the group is not MASTER here, and null otherwise. */
+  private static @Nullable String whyNotMaster(InstanceGroup group) {
+    for (Instance member : group.members()) {
+      if (member.state() != VrrpState.MASTER) {
+        String state = member.name() + " is " + member.state() + " here, not MASTER";
+        if (member.standsBackSince() != null) {
           return state + ": it is already drained here; use --back to end that";
         }
-        InetAddress master = one.master();
+        InetAddress master = member.master();
         return master == null
             ? state
             : state + ": run this command on the master, " + Addresses.text(master);
@@ -83,41 +103,46 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
     return null;
   }
 
-  private Verdict comeBack(Group group, SwitchoverOrder order, boolean dryRun) {
-    if (!group.standsBack()) {
+  private HandoverDecision evaluateReturn(InstanceGroup group) {
+    if (!group.isOnStandby()) {
       Instance first = group.first();
-      return refused(
+      return refuse(
           group,
           "%s is not drained here; 'sluice why instance %s' says why it is %s"
               .formatted(first.name(), first.name(), first.state()));
     }
-    Objections found = inquiry.onReturn(group);
-    Verdict go =
-        go(
-            Direction.COME_BACK,
-            now.forReturn(order.force()),
+    MoveBlockers blockers = reports.blockersOfReturn(group);
+    var plan =
+        HandoverPlan.forGroup(
+            Direction.RETURN,
+            context.preparationForReturnUnless(command.force()),
             group,
-            found.after(null),
-            dryRun,
-            null);
-    return found.decide(
-        now.obstacleToReturn(), order.force(), reason -> refused(group, reason), go);
+            blockers.warnings());
+    return blockers.decide(
+        context.syncRefusalOfReturn(),
+        command.force(),
+        reason -> refuse(group, reason),
+        accept(plan, /* successor= */ null));
   }
 
-  private static Verdict go(
-      Direction direction,
-      Plan.Preparation preparation,
-      Group group,
-      @Nullable String fate,
-      boolean dryRun,
-      @Nullable String successor) {
-    return dryRun
-        ? new Verdict.End(
-            new Order.Switched(group.answer(MoveResult.POSSIBLE, null).with(fate).to(successor)))
-        : new Verdict.Go(Plan.of(direction, preparation, group, fate));
+  /**
+   * Returns the decision to carry out the plan or, for a dry run, to describe it.
+   *
+   * @param successor the address of the next master for the response to a dry run, or null if none
+   *     is named
+   */
+  private HandoverDecision accept(HandoverPlan plan, @Nullable String successor) {
+    if (!dryRun) {
+      return new HandoverDecision.Proceed(plan);
+    }
+    SwitchoverAnswer possible =
+        plan.groups().getFirst().response(MoveResult.POSSIBLE, /* reason= */ null);
+    return new HandoverDecision.Finish(
+        new Order.Switched(possible.with(plan.impact()).to(successor)));
   }
 
-  private static Verdict refused(Group group, String reason) {
-    return new Verdict.End(new Order.Switched(group.answer(MoveResult.REFUSED, reason)));
+  private static HandoverDecision refuse(InstanceGroup group, String reason) {
+    return new HandoverDecision.Finish(
+        new Order.Switched(group.response(MoveResult.REFUSED, reason)));
   }
 }

@@ -18,12 +18,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** The rules decide as docs/architecture.md#the-comparison says, cell by cell. */
 class MoveRuleTest {
 
-  private static Objections against(MoveRule rule, Kind kind, Kind... gains) {
-    return rule.objections(new Comparison(List.of(new Difference(kind, "")), Set.of(gains)));
+  private static MoveBlockers against(MoveRule rule, Kind kind, Kind... gains) {
+    return rule.blockers(new DirectorComparison(List.of(new Difference(kind, "")), Set.of(gains)));
   }
 
   private static boolean allows(MoveRule rule, Kind... gains) {
-    return rule.allows(new Comparison(List.of(), Set.of(gains)), true);
+    return rule.allows(new DirectorComparison(List.of(), Set.of(gains)));
   }
 
   private static String cell(Predicate<Kind> which) {

@@ -26,19 +26,27 @@ class ServiceComparisonTest {
     return new Service(WEB, true, quorum, List.of(servers));
   }
 
-  private static Standing standing(String name, String site, Service... services) {
+  private static DirectorCapability capability(String name, String site, Service... services) {
     Map<VirtualServer.Key, Service> all = new LinkedHashMap<>();
     Stream.of(services).forEach(service -> all.put(service.key(), service));
-    return new Standing(name, site, all, false, null, Standing.Election.NONE, null);
+    return new DirectorCapability(
+        DirectorCapability.Location.REMOTE,
+        name,
+        site,
+        all,
+        false,
+        null,
+        DirectorCapability.Election.NONE,
+        null);
   }
 
-  private static Comparison compare(String site, Service here, Service... there) {
-    return Comparison.of(
-        standing("lb1", "north", here), standing("lb2", site, there), Blocks.noNames());
+  private static DirectorComparison compare(String site, Service here, Service... there) {
+    return DirectorComparison.of(
+        capability("lb1", "north", here), capability("lb2", site, there), Blocks.noNames());
   }
 
   private static List<String> losses(Service here, Service... there) {
-    return MoveRule.DRAIN.objections(compare("north", here, there)).stops().stream()
+    return MoveRule.DRAIN.blockers(compare("north", here, there)).stops().stream()
         .map(Difference::text)
         .toList();
   }
@@ -115,10 +123,10 @@ class ServiceComparisonTest {
     Service there = web(true, DOWN, SPARE);
     assertThat(compare("north", here, there).differences())
         .map(Difference::kind)
-        .containsExactly(Kind.SERVER, Kind.DOUBT);
+        .containsExactly(Kind.SERVER, Kind.UNSETTLED);
     assertThat(compare("south", here, there).differences())
         .map(Difference::kind)
-        .containsExactly(Kind.REMOTE_SERVER, Kind.DOUBT);
+        .containsExactly(Kind.REMOTE_SERVER, Kind.UNSETTLED);
   }
 
   @Test
@@ -130,8 +138,8 @@ class ServiceComparisonTest {
 
   @Test
   void aLongListIsCut() {
-    assertThat(Objections.some(List.of("a", "b", "c"), ", ")).isEqualTo("a, b, c");
-    assertThat(Objections.some(List.of("a", "b", "c", "d", "e"), ", "))
+    assertThat(HandoverMessages.abbreviate(List.of("a", "b", "c"), ", ")).isEqualTo("a, b, c");
+    assertThat(HandoverMessages.abbreviate(List.of("a", "b", "c", "d", "e"), ", "))
         .isEqualTo("a, b, c and 2 more");
   }
 }

@@ -33,8 +33,10 @@ class ServiceIndexTest {
     var rule = new MarkRule(1, 4, "", null, null, null, Ports.ALL, Ports.ALL);
     var finder = new AddressServices(List::of, List.of(rule), _ -> true);
 
-    assertThat(index.of(Set.of(ONE), finder)).map(Service::key).containsExactly(marked, dns);
-    assertThat(index.of(Set.of(ONE, TWO), finder))
+    assertThat(index.servicesOf(Set.of(ONE), finder))
+        .map(Service::key)
+        .containsExactly(marked, dns);
+    assertThat(index.servicesOf(Set.of(ONE, TWO), finder))
         .map(Service::key)
         .containsExactly(web, marked, dns, tls);
     assertThat(index.get(withoutRule)).isNotNull();

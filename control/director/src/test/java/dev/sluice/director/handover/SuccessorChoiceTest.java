@@ -36,7 +36,7 @@ class SuccessorChoiceTest {
   }
 
   private static SuccessorChoice choose(@Nullable String to, Peer... peers) {
-    return SuccessorChoice.of(List.of(OURS), List.of(peers), to);
+    return SuccessorChoice.predict(List.of(OURS), List.of(peers), to);
   }
 
   private static void refused(SuccessorChoice choice, String reason) {
@@ -89,14 +89,14 @@ class SuccessorChoiceTest {
     refused(order(ready, stopping), "might take over instead, as it is starting or stopping");
     refused(order(ready, peer(3, Stage.SNAPSHOT, null)), "as it has only just connected");
     assertThat(order(ready, peer(3, Stage.APART, null))).isEqualTo(new Successor(ready));
-    assertThat(SuccessorChoice.forOrder(List.of(OURS), List.of(ready, stopping), null, true))
+    assertThat(SuccessorChoice.forCommand(List.of(OURS), List.of(ready, stopping), null, true))
         .isEqualTo(new Successor(ready));
     // A master that has to give way does not wait.
     assertThat(choose(null, ready, stopping)).isEqualTo(new Successor(ready));
   }
 
   private static SuccessorChoice order(Peer... peers) {
-    return SuccessorChoice.forOrder(List.of(OURS), List.of(peers), null, false);
+    return SuccessorChoice.forCommand(List.of(OURS), List.of(peers), null, false);
   }
 
   /** VRRP would give it the addresses all the same. */

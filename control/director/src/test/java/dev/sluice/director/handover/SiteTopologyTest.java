@@ -2,7 +2,7 @@ package dev.sluice.director.handover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.director.handover.SiteMove.Director;
+import dev.sluice.director.handover.SiteTopology.Director;
 import dev.sluice.sync.SiteOrders;
 import java.net.InetAddress;
 import java.util.List;
@@ -10,17 +10,17 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** When {@code drain site north} is refused. */
-class SiteMoveTest {
+class SiteTopologyTest {
   private static final Set<InetAddress> VIP = Set.of(InetAddress.ofLiteral("198.51.100.10"));
 
-  private static SiteMove with(Director other, SiteOrders orders) {
-    return new SiteMove(
+  private static SiteTopology with(Director other, SiteOrders orders) {
+    return new SiteTopology(
         "north", List.of(new Director("here", "north", VIP, true), other), orders, Set.of());
   }
 
   @Test
   void aDirectorOfTheSameSiteIsNoSuccessor() {
-    assertThat(with(new Director("b", "north", VIP, true), SiteOrders.NONE).obstacle())
+    assertThat(with(new Director("b", "north", VIP, true), SiteOrders.NONE).refusal())
         .contains("no director of another site");
   }
 
@@ -28,14 +28,14 @@ class SiteMoveTest {
   void theLastSiteStays() {
     assertThat(
             with(new Director("b", "south", Set.of(), true), SiteOrders.NONE.with("south", true, 1))
-                .obstacle())
+                .refusal())
         .contains("site south is drained", "'sluice undrain site south'")
         .doesNotContain("peer line");
   }
 
   @Test
   void theOtherSiteHasToKnowTheConnections() {
-    assertThat(with(new Director("b", "south", VIP, false), SiteOrders.NONE).obstacle())
+    assertThat(with(new Director("b", "south", VIP, false), SiteOrders.NONE).refusal())
         .contains("not in sync with b");
   }
 
@@ -44,17 +44,17 @@ class SiteMoveTest {
     var weak = new Director("here", "north", Set.of(), true);
     for (Set<InetAddress> south : List.of(Set.<InetAddress>of(), VIP)) {
       List<Director> all = List.of(weak, new Director("b", "south", south, true));
-      var move = new SiteMove("north", all, SiteOrders.NONE, VIP);
-      assertThat(move.obstacle()).isNull();
-      assertThat(move.addresses().stream().anyMatch(a -> a.obstacle() != null))
+      var move = new SiteTopology("north", all, SiteOrders.NONE, VIP);
+      assertThat(move.refusal()).isNull();
+      assertThat(move.addressMoves().stream().anyMatch(a -> a.obstacle() != null))
           .isEqualTo(south.isEmpty());
     }
   }
 
   @Test
   void theOtherSiteHasToAnnounceEachAddress() {
-    SiteMove move = with(new Director("b", "south", Set.of(), true), SiteOrders.NONE);
-    assertThat(move.obstacle()).isNull();
-    assertThat(move.addresses().getFirst().obstacle()).contains("announces it");
+    SiteTopology move = with(new Director("b", "south", Set.of(), true), SiteOrders.NONE);
+    assertThat(move.refusal()).isNull();
+    assertThat(move.addressMoves().getFirst().obstacle()).contains("announces it");
   }
 }

@@ -1,0 +1,33 @@
+package dev.sluice.director.handover;
+
+import dev.sluice.director.port.Moment;
+
+/**
+ * Decides when a dead gateway becomes a reason for stepping down.
+ *
+ * <p>A backup probably uses the same gateway, and may simply not have noticed the failure yet. The
+ * master therefore waits until every director must have noticed it. {@link StepDownPolicy} owns the
+ * trigger and calls it on the core thread.
+ */
+final class DeadGatewayTrigger {
+  /**
+   * Directors notice a dead gateway when their ARP entries expire, which happens up to 45 s apart.
+   */
+  private static final long DETECTION_SKEW_NANOS = 50 * Moment.SECOND;
+
+  private final ConditionTimer timer = new ConditionTimer();
+  private boolean due;
+
+  void update(boolean cannotForward, Moment now) {
+    timer.update(cannotForward, now.nanos() + DETECTION_SKEW_NANOS);
+    due = timer.hasExpired(now);
+  }
+
+  /**
+   * Returns whether this director has been unable to forward for so long that a dead gateway counts
+   * too.
+   */
+  boolean isDue() {
+    return due;
+  }
+}

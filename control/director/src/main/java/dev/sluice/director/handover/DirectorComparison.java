@@ -1,0 +1,109 @@
+package dev.sluice.director.handover;
+
+import dev.sluice.api.rollout.KnownRevisions.OfDirector;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.election.Masters;
+import dev.sluice.director.handover.Difference.Kind;
+import dev.sluice.director.plan.NameLookup;
+import dev.sluice.sync.ServiceHealth.Service;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What clients would lose and gain if they moved from one director to another (the successor).
+ *
+ * <p>{@link #of} is a pure function of the two directors' capabilities. It compares services and
+ * servers by identity rather than by count, and a fault that both directors have is not a
+ * difference. A {@link MoveRule} then decides which of the differences block a particular kind of
+ * move.
+ *
+ * @param differences what clients would lose, and what is not known yet
+ * @param gains for each service that works only at the successor, the reason why it fails at the
+ *     current director; also {@code REVISION} if the successor has the newer configuration
+ */
+record DirectorComparison(List<Difference> differences, Set<Kind> gains) {
+
+  static DirectorComparison of(DirectorCapability from, DirectorCapability to, NameLookup names) {
+    List<Difference> differences = new ArrayList<>();
+    Set<Kind> gains = EnumSet.noneOf(Kind.class);
+    Map<VirtualServer.Key, Service> fromServices = from.services();
+    Map<VirtualServer.Key, Service> toServices = to.services();
+    if (fromServices != null && toServices != null) {
+      for (Service service : fromServices.values()) {
+        differences.addAll(ServiceComparison.compare(service, from, to, names));
+      }
+      toServices.values().stream()
+          .filter(service ->
+              DirectorCapability.isWorking(service)
+                  && DirectorCapability.hasVerifiedServer(service))
+          .flatMap(service -> Stream.ofNullable(failureOf(fromServices.get(service.key()))))
+          .forEach(gains::add);
+      if (fromServices.values().stream().anyMatch(DirectorCapability::isWorking)
+          && toServices.values().stream().noneMatch(DirectorCapability::isWorking)) {
+        differences.add(new Difference(Kind.ALL_SERVICES, to.name() + " has no working service"));
+      }
+    } else if (from.reportPending()
+        || (to.reportPending() && fromServices != null && !fromServices.isEmpty())) {
+      String name = from.reportPending() ? from.name() : to.name();
+      String text = name + " did not report the health of its services in time";
+      differences.add(new Difference(Kind.NO_REPORT, text, ""));
+    }
+    OfDirector fromConfig = from.configRevision();
+    OfDirector toConfig = to.configRevision();
+    if (fromConfig != null
+        && toConfig != null
+        && toConfig.revision().lacks(fromConfig.revision())) {
+      String text =
+          to.name() + " has missed revision " + fromConfig.revision().number() + " of the file";
+      String remedy = ": run '" + fromConfig.command() + "' on " + toConfig.director().name();
+      differences.add(new Difference(Kind.REVISION, text, remedy));
+    } else if (fromConfig != null
+        && toConfig != null
+        && fromConfig.revision().lacks(toConfig.revision())) {
+      gains.add(Kind.REVISION);
+    }
+    if (to.syncShortfall() != null) {
+      differences.add(new Difference(Kind.CONNECTIONS, to.name() + " " + to.syncShortfall()));
+    }
+    if (to.election().floatingBlocker() != null) {
+      differences.add(new Difference(Kind.FLOATING, to.election().floatingBlocker()));
+    }
+    String program = to.election().failedProgram();
+    if (program != null && from.election().failedProgram() == null) {
+      String text = "the priority of " + to.name() + " shows that " + program + " is down there";
+      differences.add(new Difference(Kind.PROGRAM, text));
+    }
+    if (to.election().standbyKind() != null) {
+      String remedy = ": " + to.election().undrainRemedy();
+      Kind kind = to.election().standbyKind();
+      String state = kind == Kind.DRAINED ? " is drained" : " is drained after a switchover";
+      differences.add(new Difference(kind, to.name() + state, remedy));
+    }
+    if (to.election().routers().stream()
+        .anyMatch(router -> Masters.isLowered(router, from.election().routers()))) {
+      differences.add(
+          new Difference(Kind.DEGRADED, "a tracker has lowered the priority of " + to.name()));
+    }
+    return new DirectorComparison(differences, gains);
+  }
+
+  /**
+   * Returns why a service does not work, or null if it works. A null argument is a service that the
+   * director lacks.
+   */
+  private static @Nullable Kind failureOf(@Nullable Service service) {
+    if (service == null) {
+      return Kind.SERVICE;
+    }
+    return !service.forwarded() ? Kind.FORWARDING : service.quorum() ? null : Kind.QUORUM;
+  }
+
+  List<Difference> differencesOf(List<Kind> kinds) {
+    return differences.stream().filter(difference -> kinds.contains(difference.kind())).toList();
+  }
+}

@@ -1,0 +1,274 @@
+package dev.sluice.director.handover;
+
+import dev.sluice.announce.Announcement;
+import dev.sluice.announce.RouteClass;
+import dev.sluice.api.maintenance.DirectorAnswer.Announced;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
+import dev.sluice.director.announce.AnnounceReports;
+import dev.sluice.director.handover.Difference.Kind;
+import dev.sluice.director.handover.HandoverPlan.Direction;
+import dev.sluice.director.handover.HandoverPlan.PreparePeers;
+import dev.sluice.linux.Addresses;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import dev.sluice.sync.SyncSnapshot.Stage;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether {@code sluice drain director} or {@code undrain director} may proceed, and builds
+ * its plan.
+ *
+ * <p>A drain hands all VRRP instances to other directors, and gives the routes of all announced
+ * addresses the class {@code drain}, so that routers prefer another director. It is all or nothing:
+ * without {@code --force}, one instance or address that cannot move refuses the whole command.
+ * Instances that are not MASTER go on standby too, so that none of them takes over later.
+ *
+ * <p>An object collects the findings of a single evaluation, on the core thread. {@link Handover},
+ * {@link StopRules} and {@link AutomaticReturn} create a new one each time.
+ */
+final class DirectorDrainRules {
+  private static final String FULL_NAT_WARNING =
+      "connections with full NAT that began here end when this director stops, because their servers reply to its address: 'ss -tn' on the servers shows those that are left";
+
+  private final Situation context;
+  private final HealthReports reports;
+  private final DirectorOrder command;
+
+  /** The state of the announced routes, or null if this director announces none. */
+  private final @Nullable AnnounceReports routes;
+
+  private final List<InstanceGroup> groups;
+
+  // The remaining fields collect the findings of the evaluation.
+  private final Set<InetAddress> successors = new LinkedHashSet<>();
+  private final List<MoveBlockers> blockers = new ArrayList<>();
+
+  /** Whether a reason for refusing may go away with the peers' next reports. */
+  private boolean refusalMayClear;
+
+  /** Whether every group and address has a successor that has received all connections. */
+  private boolean successorsInSync = true;
+
+  DirectorDrainRules(
+      Situation context, HealthReports reports, DirectorOrder command, List<InstanceGroup> groups) {
+    this.context = context;
+    this.reports = reports;
+    this.command = command;
+    this.routes = context.announcements().reports();
+    this.groups = groups;
+  }
+
+  HandoverDecision evaluate() {
+    return command.back() ? evaluateUndrain() : evaluateDrain();
+  }
+
+  private HandoverDecision evaluateDrain() {
+    if (routes == null && groups.isEmpty()) {
+      return DrainDecisions.refuse(
+          "this director has no vrrp_instance: there is nothing to hand over");
+    }
+    List<Announced> addresses =
+        routes == null
+            ? List.of()
+            : routes.addresses().stream().map(a -> evaluateAddress(a, routes)).toList();
+    List<Announced> blockedAddresses =
+        addresses.stream().filter(a -> a.obstacle() != null).toList();
+    if (!blockedAddresses.isEmpty() && !command.force()) {
+      return DrainDecisions.refuseAddresses(blockedAddresses).deferIf(refusalMayClear);
+    }
+    List<InstanceGroup> masterGroups = groups.stream().filter(InstanceGroup::hasMaster).toList();
+    List<SwitchoverAnswer> moves = masterGroups.stream().map(this::evaluateGroup).toList();
+    List<SwitchoverAnswer> blockedGroups = moves.stream().filter(m -> m.reason() != null).toList();
+    if (!blockedGroups.isEmpty() && !command.force()) {
+      return DrainDecisions.refuseGroups(blockedGroups).deferIf(refusalMayClear);
+    }
+    String impact =
+        HandoverMessages.join(describeImpact(), FullNatWarning.describe(masterGroups, context));
+    HandoverDecision decision =
+        command.dryRun()
+            ? DrainDecisions.dryRun(moves, impact, addresses)
+            : new HandoverDecision.Proceed(
+                new HandoverPlan(
+                    Direction.LEAVE,
+                    preparation(),
+                    groups,
+                    masterGroups,
+                    routes == null ? new HandoverPlan.NoDrain() : new HandoverPlan.DirectorDrain(),
+                    impact,
+                    addresses));
+    return decision.deferIf(MoveBlockers.merge(blockers.stream()).has(Kind.NO_REPORT));
+  }
+
+  /**
+   * Chooses the peers that prepare for the drain, which are normally the successors. A backup whose
+   * group has no master may be elected just as the drain begins, and must then hand over too. If
+   * there is such a group and no successor, all reporting peers prepare.
+   */
+  private HandoverPlan.Preparation preparation() {
+    boolean electionPending = successors.isEmpty() && groups.stream().anyMatch(this::lacksMaster);
+    return electionPending
+        ? PreparePeers.bestEffort(context.reportingPeers())
+        : PreparePeers.requiredUnless(command.force(), List.copyOf(successors));
+  }
+
+  private boolean lacksMaster(InstanceGroup group) {
+    return !group.hasMaster()
+        && context.peers().ofElection().stream().noneMatch(group::isMasteredBy);
+  }
+
+  /** Finds the successor of one VRRP group, and returns the group's part of the response. */
+  private SwitchoverAnswer evaluateGroup(InstanceGroup group) {
+    return switch (SuccessorChoice.forCommand(
+        group.routers(), context.peers().ofElection(), command.force())) {
+      case SuccessorChoice.Refusal refusal -> {
+        successorsInSync = false;
+        refusalMayClear |= refusal.mayClear();
+        // With --force, the response still names the reason, but the group moves.
+        yield command.force()
+            ? new SwitchoverAnswer(MoveResult.POSSIBLE, group.names(), null, null, refusal.reason())
+            : group.response(MoveResult.REFUSED, refusal.reason());
+      }
+      case SuccessorChoice.Successor(Peer peer, List<Peer> possibleWinners) -> {
+        possibleWinners.forEach(winner -> successors.add(winner.address()));
+        String refusal =
+            recordBlockers(
+                MoveRule.DRAIN.blockers(
+                    possibleWinners.stream()
+                        .map(to -> reports.compare(Node.LOCAL, Node.of(to), group))));
+        yield refusal != null && !command.force()
+            ? group.response(MoveResult.REFUSED, refusal)
+            : new SwitchoverAnswer(
+                MoveResult.POSSIBLE, group.names(), Addresses.text(peer.address()), null, null);
+      }
+    };
+  }
+
+  /**
+   * Finds the peers that take the clients of one announced address, and returns the address's part
+   * of the response.
+   */
+  private Announced evaluateAddress(Announcement address, AnnounceReports allRoutes) {
+    RouteClass currentClass = address.announced();
+    List<Peer> announcers = allRoutes.others(address.address());
+    announcers.forEach(peer -> successors.add(peer.address()));
+    String reason = currentClass == null ? null : whyNoSuccessor(announcers);
+    String refusal = null;
+    if (reason != null) {
+      successorsInSync = false;
+      // A peer learns a second or two late that its routing daemon has begun to export.
+      refusalMayClear |= context.peers().runs();
+      // If no peer announces the address, what the peers lack may be the cause.
+      MoveBlockers causes =
+          announcers.isEmpty() ? blockersOfMove(address, context.peers().all()) : MoveBlockers.NONE;
+      refusal = causes.refusalWithLosses(reason);
+    } else if (currentClass != null) {
+      refusal = recordBlockers(blockersOfMove(address, announcers));
+    }
+    RouteClass nextClass =
+        currentClass != null && currentClass.wantsClients() ? RouteClass.DRAIN : currentClass;
+    return allRoutes.move(address, nextClass, refusal);
+  }
+
+  private MoveBlockers blockersOfMove(Announcement address, List<Peer> targets) {
+    Set<InetAddress> moving = Set.of(address.address());
+    return MoveRule.DRAIN.blockers(
+        targets.stream().map(to -> reports.compare(Node.LOCAL, Node.of(to), moving)));
+  }
+
+  /**
+   * Returns why the peers that announce an address cannot take its connections, or null if they
+   * can.
+   */
+  private @Nullable String whyNoSuccessor(List<Peer> announcers) {
+    if (!context.peers().runs()) {
+      return "no other director is known here, as there is no connection_sync";
+    }
+    if (announcers.isEmpty()) {
+      return "no other director announces it as up or backup, to a router";
+    }
+    return announcers.stream()
+        .filter(peer -> peer.giving().stage() != Stage.IN_STEP)
+        .findFirst()
+        .map(peer ->
+            Addresses.text(peer.address())
+                + " has not received all connections from this director: 'sluice get peers' says why")
+        .orElse(null);
+  }
+
+  /**
+   * Records the blockers of one group or address. Returns their refusal, or null if they do not
+   * stop the move.
+   */
+  private @Nullable String recordBlockers(MoveBlockers found) {
+    blockers.add(found);
+    refusalMayClear |= found.refusal() != null;
+    return found.refusal();
+  }
+
+  /** Returns the warnings about what the drain does to clients, or null if there are none. */
+  private @Nullable String describeImpact() {
+    ConnectionImpact connections = context.connectionImpact(_ -> true);
+    String impact =
+        MoveBlockers.merge(blockers.stream())
+            .appendWarningsTo(connections.warningUnless(successorsInSync));
+    if (routes == null) {
+      return impact;
+    }
+    boolean fullNat = connections.openConnections() > 0 && context.announcesFullNatService();
+    return HandoverMessages.join(
+        HandoverMessages.join(impact, fullNat ? FULL_NAT_WARNING : null), routes.aggregated());
+  }
+
+  private HandoverDecision evaluateUndrain() {
+    List<InstanceGroup> standbyGroups = groups.stream().filter(InstanceGroup::isOnStandby).toList();
+    AnnounceReports drainedRoutes = context.drains().directorSince() == null ? null : routes;
+    if (drainedRoutes == null && standbyGroups.isEmpty()) {
+      return DrainDecisions.refuse(
+          routes == null || !groups.isEmpty()
+              ? "this director is not drained, so there is no drain to end"
+              : "this director is not drained: its configuration already applies");
+    }
+    // If no peer announces an address and no router is master, the clients are here already.
+    boolean alone =
+        drainedRoutes != null
+            && drainedRoutes.addresses().stream()
+                .allMatch(a -> drainedRoutes.others(a.address()).isEmpty())
+            && standbyGroups.stream().allMatch(group -> group.first().master() == null);
+    standbyGroups.forEach(group -> blockers.add(reports.blockersOfReturn(group)));
+    if (drainedRoutes != null) {
+      for (InetAddress address : context.announcedAddresses()) {
+        for (Peer peer : drainedRoutes.others(address)) {
+          blockers.add(
+              MoveRule.UNDRAIN.blockers(
+                  reports.compare(Node.of(peer), Node.LOCAL, Set.of(address))));
+        }
+      }
+    }
+    MoveBlockers allBlockers = MoveBlockers.merge(blockers.stream());
+    List<SwitchoverAnswer> moves =
+        standbyGroups.stream().map(group -> group.bareResponse(MoveResult.POSSIBLE)).toList();
+    List<Announced> addresses = drainedRoutes == null ? List.of() : drainedRoutes.unmoved();
+    HandoverDecision accepted =
+        command.dryRun()
+            ? DrainDecisions.dryRun(moves, allBlockers.warnings(), addresses)
+            : new HandoverDecision.Proceed(
+                new HandoverPlan(
+                    Direction.RETURN,
+                    context.preparationForReturnUnless(command.force() || alone),
+                    standbyGroups,
+                    standbyGroups,
+                    drainedRoutes == null
+                        ? new HandoverPlan.NoDrain()
+                        : new HandoverPlan.DirectorDrain(),
+                    allBlockers.warnings(),
+                    List.of()));
+    String syncRefusal = alone ? null : context.syncRefusalOfReturn();
+    return allBlockers.decide(syncRefusal, command.force(), DrainDecisions::refuse, accepted);
+  }
+}

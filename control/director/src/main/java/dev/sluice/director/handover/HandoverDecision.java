@@ -1,0 +1,29 @@
+package dev.sluice.director.handover;
+
+import dev.sluice.director.port.Order;
+
+/**
+ * The result of evaluating a command against the health reports that have arrived so far. The rule
+ * classes return it, and {@link Handover} acts on it.
+ */
+sealed interface HandoverDecision {
+
+  /** The command is accepted, and its plan is carried out. */
+  record Proceed(HandoverPlan plan) implements HandoverDecision {}
+
+  /** The command ends without moving anything, because it is refused or is a dry run. */
+  record Finish(Order.Outcome outcome) implements HandoverDecision {}
+
+  /**
+   * An update from the peers may still change the decision, so the command is evaluated again until
+   * its deadline.
+   *
+   * @param onTimeout the decision that applies once the deadline has passed
+   */
+  record Wait(HandoverDecision onTimeout) implements HandoverDecision {}
+
+  /** Returns this decision, deferred until the deadline if it may still change. */
+  default HandoverDecision deferIf(boolean mayChange) {
+    return mayChange ? new Wait(this) : this;
+  }
+}

@@ -1,0 +1,29 @@
+package dev.sluice.director.handover;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Text helpers for the refusals and warnings that the handover rules show to an operator. */
+final class HandoverMessages {
+  /** The end of a refusal that the operator can override. */
+  static final String FORCE_HINT = "; --force does it anyway";
+
+  private static final int MAX_LISTED_ITEMS = 3;
+
+  private HandoverMessages() {}
+
+  /** Joins two optional sentences with a semicolon. Returns null if both are null. */
+  static @Nullable String join(@Nullable String first, @Nullable String second) {
+    return first == null ? second : second == null ? first : first + "; " + second;
+  }
+
+  /** Lists the first few items and counts the others, as in "a, b, c and 2 more". */
+  static String abbreviate(List<String> items, String separator) {
+    return items.size() <= MAX_LISTED_ITEMS
+        ? String.join(separator, items)
+        : String.join(separator, items.subList(0, MAX_LISTED_ITEMS))
+            + " and "
+            + (items.size() - MAX_LISTED_ITEMS)
+            + " more";
+  }
+}

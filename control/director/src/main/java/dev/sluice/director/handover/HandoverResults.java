@@ -1,0 +1,195 @@
+package dev.sluice.director.handover;
+
+import dev.sluice.announce.router.RouterView;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
+import dev.sluice.director.announce.AnnounceReports;
+import dev.sluice.director.port.Moment;
+import dev.sluice.director.port.Order;
+import dev.sluice.linux.Addresses;
+import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.VrrpStatus.Instance;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the response that an operator receives for a command that {@link Handover} has accepted
+ * and carried out, successfully or not.
+ */
+final class HandoverResults {
+
+  private HandoverResults() {}
+
+  /**
+   * Returns what has become of each VRRP group, by comparing its state in the plan with its current
+   * state.
+   *
+   * @param waited whether the command has waited for a successor, which it does not with {@code
+   *     --no-wait}
+   */
+  static List<SwitchoverAnswer> groupResults(
+      HandoverStage.Moving moving, boolean waited, Situation context, Moment now) {
+    var states = InstanceGroup.byRouterId(context.instances().all());
+    List<SwitchoverAnswer> moves = new ArrayList<>();
+    for (InstanceGroup before : moving.plan().reportedGroups()) {
+      InstanceGroup after = before.updatedFrom(states);
+      double elapsedMillis =
+          (moving.settledAt().getOrDefault(before.first().name(), now.nanos()) - moving.since())
+              / 1e6;
+      SwitchoverAnswer move =
+          moving.plan().isReturn()
+              ? returnResult(before, after, elapsedMillis)
+              : waited
+                  ? leaveResult(before, after, elapsedMillis)
+                  : before.bareResponse(MoveResult.BEGUN);
+      String floatingFailure =
+          waited && move.result() == MoveResult.DONE
+              ? context.floating().unmoved(after.names())
+              : null;
+      moves.add(
+          floatingFailure == null
+              ? move
+              : after.response(MoveResult.NOBODY, "VRRP has moved, but " + floatingFailure));
+    }
+    return moves;
+  }
+
+  /** Returns the result for a group that was to hand its addresses to another router. */
+  private static SwitchoverAnswer leaveResult(
+      InstanceGroup before, InstanceGroup after, double elapsedMillis) {
+    if (after.members().isEmpty()) {
+      return removedByReload(MoveResult.NOBODY, before);
+    }
+    if (after.hasMaster() && before.hasMaster() && after.electionCount() > before.electionCount()) {
+      return after.response(
+          MoveResult.NOBODY,
+          "another router took over and left again, so this one is MASTER: 'sluice status' there says why");
+    }
+    return after.hasMaster()
+        ? after.response(
+            MoveResult.NOBODY,
+            "no other router took over within "
+                + Math.round(elapsedMillis / 1e3)
+                + " s: this one is still MASTER, and served its addresses throughout")
+        : after.doneResponse(elapsedMillis);
+  }
+
+  /** Returns the result for a group that was to end its standby and take its addresses back. */
+  private static SwitchoverAnswer returnResult(
+      InstanceGroup before, InstanceGroup after, double elapsedMillis) {
+    if (after.members().isEmpty()) {
+      return removedByReload(MoveResult.STAYS, before);
+    }
+    Instance first = after.first();
+    if (first.state() == VrrpState.MASTER) {
+      return after.doneResponse(elapsedMillis);
+    }
+    if (after.masterAddress() == null) {
+      String remedy =
+          first.state() == VrrpState.FAULT
+              ? ": fix the interface or the tracker that 'sluice why instance %s' shows"
+                  .formatted(first.name())
+              : "";
+      return after.response(MoveResult.STAYS, "it is " + first.state() + remedy);
+    }
+    return after.response(
+        MoveResult.STAYS,
+        first.masterPriority() < first.priority()
+            ? "%s stays MASTER for now: 'sluice why instance %s' says why"
+                .formatted(after.masterAddress(), first.name())
+            : ("%s stays MASTER, as its priority is %s and ours %s; 'sluice switchover' there"
+                    + " hands the addresses over")
+                .formatted(after.masterAddress(), first.masterPriority(), first.priority()));
+  }
+
+  private static SwitchoverAnswer removedByReload(MoveResult result, InstanceGroup group) {
+    return new SwitchoverAnswer(result, group.names(), null, null, "a reload has removed it");
+  }
+
+  /** Returns the refusal of a command whose successor has not prepared in time. */
+  static Order.Outcome successorUnprepared(
+      Order command, HandoverPlan plan, InetAddress successor) {
+    String reason = Addresses.text(successor) + " did not prepare for the addresses in time";
+    return command instanceof Order.Switchover
+        ? new Order.Switched(plan.groups().getFirst().response(MoveResult.REFUSED, reason))
+        : new Order.Drained(
+            DirectorAnswer.of(MoveResult.REFUSED, reason + HandoverMessages.FORCE_HINT));
+  }
+
+  /**
+   * Returns the response to a command that has passed through all of its stages.
+   *
+   * @param moves the results of the VRRP groups
+   * @param unconfirmed the peers that have not confirmed the drain or undrain of a site
+   * @param routes the state of the announced routes, or null if this director announces none
+   */
+  static Order.Outcome completed(
+      Order command,
+      HandoverPlan plan,
+      List<SwitchoverAnswer> moves,
+      List<InetAddress> unconfirmed,
+      @Nullable AnnounceReports routes) {
+    if (command instanceof Order.Switchover) {
+      SwitchoverAnswer move = moves.getFirst();
+      return new Order.Switched(move.result() == MoveResult.DONE ? move.with(plan.impact()) : move);
+    }
+    String reason =
+        unconfirmed.isEmpty()
+            ? null
+            : "not confirmed by "
+                + unconfirmed.stream().map(Addresses::text).collect(Collectors.joining(", "))
+                + ": a director learns of it as soon as it reaches one that knows";
+    boolean undrained = plan.isReturn() && plan.drain() instanceof HandoverPlan.DirectorDrain;
+    MoveResult result = overallResult(command, plan, moves);
+    return new Order.Drained(
+        new DirectorAnswer(
+            result,
+            moves,
+            reason,
+            result == MoveResult.STAYS ? null : plan.impact(),
+            undrained && routes != null ? routes.unmoved() : plan.announcedAddresses()));
+  }
+
+  private static MoveResult overallResult(
+      Order command, HandoverPlan plan, List<SwitchoverAnswer> moves) {
+    if (plan.isReturn()) {
+      boolean noneReturned = moves.stream().allMatch(move -> move.result() == MoveResult.STAYS);
+      return noneReturned && plan.drain() instanceof HandoverPlan.NoDrain
+          ? MoveResult.STAYS
+          : MoveResult.DONE;
+    }
+    if (command instanceof Order.DrainDirector(DirectorOrder drain) && !drain.waits()) {
+      return MoveResult.BEGUN;
+    }
+    return moves.stream().allMatch(move -> move.result() == MoveResult.DONE)
+        ? MoveResult.DONE
+        : MoveResult.NOBODY;
+  }
+
+  /**
+   * Returns the response to a drain after which the routers still send clients to this director.
+   */
+  static Order.Outcome stillServing(
+      HandoverPlan plan, List<SwitchoverAnswer> moves, AnnounceReports routes, int seconds) {
+    String target =
+        plan.drain() instanceof HandoverPlan.SiteDrain(String name) ? "site " + name : "director";
+    String reason =
+        "clients still come here after "
+            + seconds
+            + " s, and are served: the routers have no route to another director, or ignore"
+            + " the class; compare the routing daemon's file with "
+            + RouterView.configCommand(
+                routes.settings().routingDaemon(), routes.router().sessions())
+            + ". The drain stays active until 'sluice undrain "
+            + target
+            + "'";
+    return new Order.Drained(
+        new DirectorAnswer(
+            MoveResult.NOBODY, moves, reason, plan.impact(), plan.announcedAddresses()));
+  }
+}

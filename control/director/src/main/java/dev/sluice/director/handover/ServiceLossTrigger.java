@@ -1,0 +1,95 @@
+package dev.sluice.director.handover;
+
+import dev.sluice.director.election.QuorumTracking;
+import dev.sluice.director.port.Moment;
+import dev.sluice.sync.PeerReport.Quorums;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The reason for stepping down that this master is failing its clients: it cannot forward an
+ * address, or it has lost a quorum ({@code track_quorum}) that a peer still has.
+ *
+ * <p>A lost quorum counts at once, and a forwarding fault after a grace period. The trigger also
+ * remembers which backups an attempt has evaluated, and skips each of them until the retry interval
+ * has passed. {@link StepDownPolicy} owns it and calls it on the core thread.
+ */
+final class ServiceLossTrigger {
+  private final ConditionTimer timer = new ConditionTimer();
+  private boolean due;
+
+  /**
+   * The time until which each candidate is skipped. Other groups and other backups are not
+   * affected.
+   */
+  private final Map<Candidate, Long> retryAt = new HashMap<>();
+
+  /** The candidates that the current attempt has evaluated. */
+  private final Set<Candidate> evaluated = new HashSet<>();
+
+  /**
+   * A backup as the successor for one group. Its quorums are part of the key, so that a backup
+   * whose quorums change is evaluated again at once.
+   */
+  private record Candidate(List<String> instances, InetAddress backup, @Nullable Quorums quorums) {
+    static Candidate of(InstanceGroup group, Peer backup) {
+      return new Candidate(group.names(), backup.address(), QuorumTracking.reportOf(backup));
+    }
+  }
+
+  void update(boolean quorumLost, boolean cannotForward, Moment now) {
+    timer.update(
+        quorumLost || cannotForward,
+        now.nanos() + (quorumLost ? 0 : StepDownPolicy.GRACE_PERIOD_NANOS));
+  }
+
+  /**
+   * Fixes whether this reason counts in the next attempt, and starts the backoff of the candidates
+   * that the previous attempt evaluated.
+   *
+   * @param backoffEndsAt the time at which those candidates may be evaluated again
+   */
+  void prepareAttempt(long backoffEndsAt, Moment now) {
+    evaluated.forEach(candidate -> retryAt.put(candidate, backoffEndsAt));
+    evaluated.clear();
+    retryAt.values().removeIf(end -> now.nanos() >= end || !isPresent());
+    due = hasPersisted(now);
+  }
+
+  /**
+   * Forgets the evaluated candidates, because an attempt is evaluated again whenever a report
+   * arrives.
+   */
+  void onEvaluationStarted() {
+    evaluated.clear();
+  }
+
+  void onEvaluated(InstanceGroup group, Peer backup) {
+    evaluated.add(Candidate.of(group, backup));
+  }
+
+  /** Returns whether the fault exists, even if it is still within its grace period. */
+  boolean isPresent() {
+    return timer.isRunning();
+  }
+
+  /** Returns whether the fault has outlasted its grace period. */
+  boolean hasPersisted(Moment now) {
+    return timer.hasExpired(now);
+  }
+
+  /** Returns whether this reason counts in the current attempt. */
+  boolean isDue() {
+    return due;
+  }
+
+  boolean isBackingOff(InstanceGroup group, Peer backup) {
+    return retryAt.containsKey(Candidate.of(group, backup));
+  }
+}

@@ -1,0 +1,357 @@
+package dev.sluice.director.handover;
+
+import dev.sluice.announce.Announcement;
+import dev.sluice.api.maintenance.DirectorAnswer.Announced;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.Site;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.announce.AnnounceReports;
+import dev.sluice.director.handover.Difference.Kind;
+import dev.sluice.director.handover.HandoverPlan.Direction;
+import dev.sluice.director.handover.HandoverPlan.PreparePeers;
+import dev.sluice.director.handover.SiteTopology.Director;
+import dev.sluice.director.plan.NameLookup;
+import dev.sluice.linux.Addresses;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.DrainStanding;
+import dev.sluice.sync.SiteState;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import dev.sluice.sync.SyncSnapshot.Stage;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether {@code sluice drain site NAME} or {@code undrain site NAME} may proceed, and
+ * builds its plan.
+ *
+ * <p>The command can run on a director of any site. Once accepted, it is published to all peers,
+ * and the directors of the named site change their routes. Because any of them may lose clients to
+ * any director elsewhere, the rules compare every such pair. {@link Handover} creates this record
+ * for each evaluation.
+ */
+record SiteDrainRules(
+    Situation context, HealthReports reports, String site, DirectorOrder command) {
+  private static final String FULL_NAT_WARNING =
+      "a connection breaks if it moves to a site that reaches its server only by full NAT; a connection that began with full NAT ends when its director stops, because the server replies to that director's address:"
+          + " 'ss -tn' on the servers shows those that are left";
+
+  private static final Difference NO_HEALTHY_SITE =
+      new Difference(Kind.QUORUM, "no other site has a master with a healthy VIP");
+
+  HandoverDecision evaluate() {
+    if (!Site.isName(site)) {
+      return DrainDecisions.refuse(
+          "that is not a site name: 'sluice status' lists the known sites");
+    }
+    return command.back() ? evaluateUndrain() : evaluateDrain();
+  }
+
+  private HandoverDecision evaluateDrain() {
+    SiteTopology topology = topology();
+    List<Announced> addresses = topology.addressMoves();
+    // Repeating the drain of a site that is already drained is never refused.
+    boolean mayRefuse = !command.force() && !context.drains().orders().drained(site);
+    List<Problem> siteProblems = context.siteHealth().doubts(site);
+    String refusal =
+        siteProblems.isEmpty()
+            ? topology.refusal()
+            : siteProblems.getFirst().sentence() + HandoverMessages.FORCE_HINT;
+    if (mayRefuse && refusal != null) {
+      return DrainDecisions.refuse(refusal);
+    }
+    List<Announced> blocked = addresses.stream().filter(a -> a.obstacle() != null).toList();
+    if (mayRefuse && !blocked.isEmpty()) {
+      // The refusal is deferred, because a peer learns a second or two late that its routing daemon
+      // has begun to export.
+      List<Announced> explained =
+          blocked.stream().map(address -> withLikelyCause(address, topology)).toList();
+      return new HandoverDecision.Wait(DrainDecisions.refuseAddresses(explained));
+    }
+    MoveBlockers blockers =
+        addresses.isEmpty() && context.announcedAddresses().isEmpty()
+            ? dnsFailoverBlockers(topology)
+            : blockersOfAllPairs(
+                topology,
+                (inside, outside) ->
+                    blockersOfMove(MoveRule.DRAIN, inside, outside, inside.sharedWith(outside)));
+    String impact =
+        blockers.appendWarningsTo(
+            HandoverMessages.join(
+                syncWarning(topology),
+                context.announcesFullNatService() ? FULL_NAT_WARNING : null));
+    HandoverDecision accepted =
+        command.dryRun()
+            ? DrainDecisions.dryRun(List.of(), impact, addresses)
+            : proceed(
+                Direction.LEAVE,
+                PreparePeers.requiredUnless(command.force(), context.reportingPeers()),
+                impact,
+                addresses);
+    return blockers.decide(!mayRefuse, DrainDecisions::refuse, accepted);
+  }
+
+  /**
+   * Returns the blockers for sites that announce no routes and fail over through DNS. The name
+   * servers then need another site that reports itself healthy. A director that does not report its
+   * site's health is trusted.
+   */
+  private MoveBlockers dnsFailoverBlockers(SiteTopology topology) {
+    boolean drainsLastHealthySite =
+        topology.siteDirectors().stream()
+                .anyMatch(director -> servesHealthyVip(director).orElse(false))
+            && topology.otherDirectors().stream()
+                .noneMatch(director -> servesHealthyVip(director).orElse(true));
+    return drainsLastHealthySite
+        ? new MoveBlockers(List.of(NO_HEALTHY_SITE), List.of())
+        : MoveBlockers.NONE;
+  }
+
+  /**
+   * Returns whether a director owns a healthy VIP of its site, or empty if it does not report that.
+   */
+  private Optional<Boolean> servesHealthyVip(Director director) {
+    Optional<SiteState> state =
+        switch (nodeOf(director)) {
+          case Node.Local _ -> Optional.ofNullable(context.siteHealth().state());
+          case Node.Remote(Peer peer) ->
+              Optional.ofNullable(peer.summary())
+                  .map(DirectorSummary::standing)
+                  .map(DrainStanding::site);
+        };
+    return state.map(siteState -> siteState.hasClients() && siteState.healthy());
+  }
+
+  /**
+   * Extends the refusal of an address that no other site announces with the faults that may keep
+   * those sites from announcing it.
+   */
+  private Announced withLikelyCause(Announced blocked, SiteTopology topology) {
+    Set<InetAddress> address = Set.of(InetAddress.ofLiteral(blocked.address()));
+    String refusal =
+        blockersOfAllPairs(
+                topology,
+                (inside, outside) -> blockersOfMove(MoveRule.DRAIN, inside, outside, address))
+            .refusalWithLosses(SiteTopology.NO_OTHER_ANNOUNCER);
+    return new Announced(blocked.address(), blocked.state(), blocked.others(), refusal);
+  }
+
+  /**
+   * Evaluates each pair of a director inside the site and one outside it, and merges the blockers.
+   */
+  private static MoveBlockers blockersOfAllPairs(
+      SiteTopology topology, BiFunction<Director, Director, MoveBlockers> evaluatePair) {
+    return MoveBlockers.merge(
+        topology.siteDirectors().stream()
+            .flatMap(inside ->
+                topology.otherDirectors().stream()
+                    .map(outside -> evaluatePair.apply(inside, outside))));
+  }
+
+  private MoveBlockers blockersOfMove(
+      MoveRule rule, Director from, Director to, Set<InetAddress> addresses) {
+    return addresses.isEmpty()
+        ? MoveBlockers.NONE
+        : rule.blockers(reports.compare(nodeOf(from), nodeOf(to), addresses));
+  }
+
+  /**
+   * Finds the peer with the director's address. The only director in the topology that is not a
+   * peer is the local one.
+   */
+  private Node nodeOf(Director director) {
+    return context.peers().all().stream()
+        .filter(peer -> Addresses.text(peer.address()).equals(director.name()))
+        .findFirst()
+        .map(Node::of)
+        .orElse(Node.LOCAL);
+  }
+
+  private HandoverDecision evaluateUndrain() {
+    if (!context.drains().orders().drained(site) && !command.force()) {
+      return DrainDecisions.refuse(
+          "site "
+              + site
+              + " is not drained, as far as this director knows"
+              + HandoverMessages.FORCE_HINT);
+    }
+    SiteTopology topology = topology();
+    // If no other site announces anything, no connections move to this one.
+    boolean alone = topology.otherDirectors().stream().allMatch(d -> d.announced().isEmpty());
+    boolean unconditional = command.force() || alone || context.reportingPeers().isEmpty();
+    // The rule for an undrain is lenient. Whatever the stricter rule finds is shown as a warning.
+    MoveBlockers warnings =
+        blockersOfAllPairs(
+            topology,
+            (inside, outside) ->
+                blockersOfMove(MoveRule.DRAIN, outside, inside, outside.announced()));
+    String impact =
+        HandoverMessages.join(
+            alone
+                ? null
+                : warnings.appendWarningsTo(
+                    HandoverMessages.join(syncWarning(topology), fullNatReturnWarning())),
+            unreachablePeersWarning());
+    HandoverDecision accepted =
+        command.dryRun()
+            ? DrainDecisions.dryRun(List.of(), impact, List.of())
+            : proceed(
+                Direction.RETURN,
+                context.preparationForReturnUnless(unconditional),
+                impact,
+                List.of());
+    return blockersOfAllPairs(topology, this::blockersOfUndrain)
+        .decide(
+            context.syncRefusalOfReturn(),
+            unconditional,
+            DrainDecisions::refuse,
+            accepted.deferIf(warnings.has(Kind.NO_REPORT)));
+  }
+
+  /**
+   * Evaluates a director of the returning site, but only for the addresses that it would actually
+   * announce again.
+   */
+  private MoveBlockers blockersOfUndrain(Director returning, Director serving) {
+    Node node = nodeOf(returning);
+    boolean drained =
+        switch (node) {
+          case Node.Local _ -> context.drains().directorSince() != null;
+          case Node.Remote(Peer peer) -> Situation.isDrained(peer);
+        };
+    return MoveBlockers.merge(
+        serving.announced().stream()
+            .map(Set::of)
+            .filter(address ->
+                !drained && !reports.capability(node, Node.LOCAL, address).withholdsAnnouncement())
+            .map(address -> blockersOfMove(MoveRule.UNDRAIN, serving, returning, address)));
+  }
+
+  /**
+   * Returns a warning about the connections of announced addresses, or null if all directors are in
+   * sync or no connection is open.
+   */
+  private @Nullable String syncWarning(SiteTopology topology) {
+    boolean allInSync =
+        context.peers().runs()
+            && unreachablePeers().isEmpty()
+            && topology.directors().stream().allMatch(Director::inSync);
+    return context
+        .connectionImpact(context.servicesOf(context.announcedAddresses()))
+        .warningUnless(allInSync);
+  }
+
+  /**
+   * Returns the addresses of the peers that cannot be reached, whose site and connections are
+   * therefore unknown.
+   */
+  private List<String> unreachablePeers() {
+    return context.peers().all().stream()
+        .filter(peer ->
+            peer.summary() == null && peer.taking().stage() == Stage.APART && !peer.isItself())
+        .map(peer -> Addresses.text(peer.address()))
+        .toList();
+  }
+
+  /**
+   * Returns a warning about connections that may return from unreachable peers, or null if there
+   * can be none.
+   */
+  private @Nullable String unreachablePeersWarning() {
+    List<String> peers = unreachablePeers();
+    return peers.isEmpty() || context.announcedAddresses().isEmpty()
+        ? null
+        : HandoverMessages.abbreviate(peers, ", ")
+            + " cannot be reached: connections that began there meanwhile break if they return";
+  }
+
+  /**
+   * Returns a warning about connections to servers that the returning site reaches only by full
+   * NAT, or null if there are no such servers.
+   */
+  private @Nullable String fullNatReturnWarning() {
+    Predicate<VirtualServer.Key> announced = context.servicesOf(context.announcedAddresses());
+    boolean isLocalSite = site.equals(context.drains().siteName());
+    Site localSite = context.drains().site();
+    NameLookup names = context.sources().names();
+    var affected = new ArrayList<String>();
+    for (ServiceTable.Service service : context.services().inForce().services()) {
+      if (announced.test(service.key())
+          && service.reals().stream().anyMatch(real -> real.method() == ForwardingMethod.FULLNAT)) {
+        // Another site's configuration is unknown. It is assumed to mirror the local one, and thus
+        // to reach this site's servers by full NAT.
+        List<String> servers =
+            service.reals().stream()
+                .filter(real ->
+                    isLocalSite
+                        ? real.method() == ForwardingMethod.FULLNAT
+                        : localSite == null || localSite.tiers().owns(real.key().address()))
+                .map(real -> names.label(service.key(), real.key()))
+                .toList();
+        if (!servers.isEmpty()) {
+          affected.add(
+              HandoverMessages.abbreviate(servers, ", ") + " of " + names.label(service.key()));
+        }
+      }
+    }
+    return affected.isEmpty()
+        ? null
+        : "connections to "
+            + HandoverMessages.abbreviate(affected, "; ")
+            + " break when their clients return to site "
+            + site
+            + (isLocalSite ? ", which reaches" : ", if it reaches")
+            + " these servers by full NAT only";
+  }
+
+  private HandoverDecision proceed(
+      Direction direction,
+      HandoverPlan.Preparation preparation,
+      @Nullable String impact,
+      List<Announced> addresses) {
+    return new HandoverDecision.Proceed(
+        new HandoverPlan(
+            direction,
+            preparation,
+            List.of(),
+            List.of(),
+            new HandoverPlan.SiteDrain(site),
+            impact,
+            addresses));
+  }
+
+  private SiteTopology topology() {
+    String localSite = context.drains().siteName();
+    List<Director> directors = new ArrayList<>();
+    directors.add(Director.local(localSite, context.announcements().offered()));
+    for (Peer peer : context.peers().all()) {
+      DirectorSummary summary = peer.summary();
+      if (summary != null) {
+        boolean inSync = peer.giving().keepsUp() && peer.taking().keepsUp();
+        directors.add(
+            new Director(
+                Addresses.text(peer.address()), summary.site(), summary.announced(), inSync));
+      }
+    }
+    // Peers do not report what they announce with the class drain. For another site, that may
+    // therefore be any address in the local configuration.
+    AnnounceReports routes = context.announcements().reports();
+    Set<InetAddress> weakAddresses =
+        routes == null
+            ? Set.of()
+            : routes.addresses().stream()
+                .filter(a -> !site.equals(localSite) || a.announced() != null)
+                .map(Announcement::address)
+                .collect(Collectors.toSet());
+    return new SiteTopology(site, directors, context.drains().orders(), weakAddresses);
+  }
+}

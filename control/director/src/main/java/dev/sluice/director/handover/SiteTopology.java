@@ -1,0 +1,137 @@
+package dev.sluice.director.handover;
+
+import dev.sluice.api.maintenance.DirectorAnswer.Announced;
+import dev.sluice.api.status.RouteState;
+import dev.sluice.linux.Addresses;
+import dev.sluice.sync.SiteOrders;
+import java.net.InetAddress;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A snapshot of which directors are in which site and what they announce, as far as this director
+ * knows. {@link SiteDrainRules} uses it to find out whether other sites can take the clients of one
+ * site. It is immutable.
+ *
+ * @param site the site that is to be drained or undrained
+ * @param directors this director and all peers that report to it
+ * @param siteDrains which sites are currently drained
+ * @param weakAddresses addresses that the site may be serving through routes of the class {@code
+ *     drain}, because no other site is healthier
+ */
+record SiteTopology(
+    String site, List<Director> directors, SiteOrders siteDrains, Set<InetAddress> weakAddresses) {
+  /** The reason why an address cannot leave the site. */
+  static final String NO_OTHER_ANNOUNCER =
+      "no director of another site announces it as up or backup, to a router";
+
+  /**
+   * One director of the cluster.
+   *
+   * @param name the director's address, or "this director"
+   * @param site the director's site, or null if it has none or runs a release without sites
+   * @param announced the addresses that it announces with the class {@code up} or {@code backup}
+   * @param inSync whether connection sync between it and this director keeps up in both directions
+   */
+  record Director(String name, @Nullable String site, Set<InetAddress> announced, boolean inSync) {
+    /** Describes this director, which is always in sync with itself. */
+    static Director local(@Nullable String site, Set<InetAddress> announced) {
+      return new Director(DirectorCapability.LOCAL_NAME, site, announced, true);
+    }
+
+    /** Returns the addresses that both directors announce. */
+    Set<InetAddress> sharedWith(Director other) {
+      return announced.stream().filter(other.announced::contains).collect(Collectors.toSet());
+    }
+  }
+
+  /**
+   * Returns why the site cannot be drained at all, or null if that depends only on its individual
+   * addresses.
+   */
+  @Nullable String refusal() {
+    if (siteDirectors().isEmpty()) {
+      List<String> knownSites =
+          directors.stream()
+              .map(Director::site)
+              .filter(Objects::nonNull)
+              .distinct()
+              .sorted()
+              .toList();
+      return "no director of a site '"
+          + site
+          + "' is known here"
+          + (knownSites.isEmpty() ? "" : ", but of " + String.join(", ", knownSites))
+          + HandoverMessages.FORCE_HINT;
+    }
+    if (otherDirectors().isEmpty()) {
+      return directors.stream()
+              .map(Director::site)
+              .filter(other -> !site.equals(other))
+              .findFirst()
+              .map(other ->
+                  "site "
+                      + other
+                      + " is drained, and no other one is left for the clients: 'sluice undrain site "
+                      + other
+                      + "' first")
+              .orElse(
+                  "no director of another site is reachable: connection_sync needs a peer line"
+                      + " for the directors of all sites, and 'sluice get peers' says why one is down")
+          + HandoverMessages.FORCE_HINT;
+    }
+    return directors.stream()
+        .filter(d -> !d.inSync)
+        .findFirst()
+        .map(d ->
+            "connections are not in sync with "
+                + d.name
+                + ": 'sluice get peers' says why"
+                + HandoverMessages.FORCE_HINT)
+        .orElse(null);
+  }
+
+  /**
+   * Returns the addresses that the site announces, each with the directors that would take its
+   * clients. A weak address is included only if no other site announces it.
+   */
+  List<Announced> addressMoves() {
+    return Stream.concat(
+            siteDirectors().stream().flatMap(d -> d.announced.stream()),
+            weakAddresses.stream().filter(address -> addressMove(address).obstacle() != null))
+        .distinct()
+        .map(this::addressMove)
+        .sorted(Comparator.comparing(Announced::address))
+        .toList();
+  }
+
+  private Announced addressMove(InetAddress address) {
+    List<String> announcers =
+        otherDirectors().stream()
+            .filter(d -> d.announced.contains(address))
+            .map(Director::name)
+            .toList();
+    return new Announced(
+        Addresses.text(address),
+        RouteState.DRAIN,
+        announcers,
+        announcers.isEmpty() ? NO_OTHER_ANNOUNCER + HandoverMessages.FORCE_HINT : null);
+  }
+
+  /** Returns the directors inside the site. */
+  List<Director> siteDirectors() {
+    return directors.stream().filter(d -> site.equals(d.site)).toList();
+  }
+
+  /** Returns the directors outside the site, except for those whose own site is drained. */
+  List<Director> otherDirectors() {
+    return directors.stream()
+        .filter(d -> d.site == null || !(site.equals(d.site) || siteDrains.drained(d.site)))
+        .toList();
+  }
+}

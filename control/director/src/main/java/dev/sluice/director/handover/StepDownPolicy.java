@@ -1,0 +1,288 @@
+package dev.sluice.director.handover;
+
+import dev.sluice.director.election.QuorumTracking;
+import dev.sluice.director.handover.HandoverPlan.Direction;
+import dev.sluice.director.handover.HandoverPlan.PreparePeers;
+import dev.sluice.director.port.Moment;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a VRRP master hands its VIPs to a backup without a command, because the backup would
+ * serve the clients better.
+ *
+ * <p>Each reason keeps its state in a trigger of its own:
+ *
+ * <ul>
+ *   <li>{@link ServiceLossTrigger}: the master cannot forward, or has lost a tracked quorum.
+ *   <li>{@link DeadGatewayTrigger}: the master's gateway has been dead for long enough to count as
+ *       such a fault.
+ *   <li>{@link BlindResignTrigger}: the master forwards nothing, and has no connection sync to find
+ *       a backup.
+ *   <li>{@link ComparisonTrigger}: all directors have a fault, or the master's configuration is
+ *       outdated.
+ *   <li>{@link HealedSplitTrigger}: the master won its role in a network split.
+ * </ul>
+ *
+ * <p>{@link Handover} drives the policy on the core thread. It calls {@link #update} in every
+ * round. When it is free to start a handover, it calls {@link #prepareAttempt} and tests {@link
+ * #isDue}. It then requests health reports, calls {@link #evaluate} as they arrive, and reports
+ * each try with {@link #onAttempted}.
+ */
+final class StepDownPolicy {
+  /**
+   * How long a fault must last before it counts. A table that the data plane refused is applied
+   * again each second, which may fix the fault.
+   */
+  static final long GRACE_PERIOD_NANOS = 2 * Moment.SECOND;
+
+  /**
+   * Attempts are spaced out, because each one makes the backup send a full health report, and each
+   * resignation disturbs the election.
+   */
+  static final long RETRY_INTERVAL_NANOS = 5 * Moment.SECOND;
+
+  private final Situation context;
+  private final ServiceLossTrigger serviceLoss = new ServiceLossTrigger();
+  private final DeadGatewayTrigger deadGateway = new DeadGatewayTrigger();
+  private final BlindResignTrigger blindResign = new BlindResignTrigger();
+  private final ComparisonTrigger comparison = new ComparisonTrigger();
+  private final HealedSplitTrigger healedSplit;
+
+  /**
+   * The end of the backoff after the last attempt. Until then, groups that stepped down after a
+   * comparison must not preempt.
+   */
+  private long backoffEndsAt;
+
+  StepDownPolicy(Situation context) {
+    this.context = context;
+    this.healedSplit = new HealedSplitTrigger(context);
+  }
+
+  /**
+   * Passes the director's current faults to the triggers. This must be the first call of each
+   * round.
+   */
+  void update(Moment now) {
+    boolean quorumLost = context.instances().quorums().isOutdone();
+    boolean cannotForward = context.instances().anyBarred();
+    boolean forwardingFault = !context.readiness().unforwarded().isEmpty();
+    serviceLoss.update(quorumLost, cannotForward, now);
+    comparison.update(forwardingFault, context.revisions().wasFoundOutdated(), now);
+    deadGateway.update(cannotForward, now);
+    healedSplit.update(now);
+    if (!serviceLoss.isPresent()) {
+      blindResign.resetBackoff();
+    }
+  }
+
+  /**
+   * Releases the expired holds of the previous attempt, and fixes which reasons count in the next
+   * one. Call this before {@link #isDue}.
+   */
+  void prepareAttempt(Moment now) {
+    if (now.nanos() >= backoffEndsAt) {
+      context.instances().holdBackAfterGivingWay(Map.of());
+    }
+    serviceLoss.prepareAttempt(backoffEndsAt, now);
+    comparison.prepareAttempt(now);
+    blindResign.prepareAttempt(this::needsBlindResign, now);
+  }
+
+  private boolean needsBlindResign() {
+    return serviceLoss.isDue()
+        && !context.peers().runs()
+        && masterGroups().anyMatch(this::failsAllClients);
+  }
+
+  /**
+   * Returns whether the prepared attempt should begin, because a master has a reason to step down
+   * and somewhere to go.
+   */
+  boolean isDue() {
+    return blindResign.isDue()
+        || ((serviceLoss.isDue() || comparison.isDue() || healedSplit.isDue())
+            && masterGroups()
+                .anyMatch(group -> healthyBackup(group) != null || backupToCompare(group) != null));
+  }
+
+  /**
+   * Returns whether this director has been unable to forward beyond the grace period, or has lost a
+   * tracked quorum.
+   */
+  boolean isFailingClients(Moment now) {
+    return serviceLoss.hasPersisted(now);
+  }
+
+  /** Returns whether an attempt that has produced no plan yet may still produce one. */
+  boolean shouldKeepWaiting(HealthReports reports) {
+    return serviceLoss.isDue() || !haveComparedBackupsReported(reports);
+  }
+
+  private boolean haveComparedBackupsReported(HealthReports reports) {
+    return masterGroups()
+        .flatMap(group -> Stream.ofNullable(backupToCompare(group)))
+        .noneMatch(reports::isPending);
+  }
+
+  /** Starts the backoff after an evaluation, or after a handover that no command started. */
+  void onAttempted(Moment now) {
+    comparison.onAttempted(now);
+    backoffEndsAt = now.nanos() + RETRY_INTERVAL_NANOS;
+  }
+
+  /**
+   * Evaluates the current attempt, and records its outcome in the triggers and in the holds on
+   * preemption.
+   *
+   * @param beforeDeadline whether the peers still have time to send their reports
+   * @return the plan for all groups that a backup would serve better, or null if there is no such
+   *     group so far
+   */
+  @Nullable HandoverPlan evaluate(HealthReports reports, boolean beforeDeadline, Moment now) {
+    List<InstanceGroup> leaving = new ArrayList<>();
+    Set<InetAddress> successors = new LinkedHashSet<>();
+    Map<String, String> preemptionHolds = new HashMap<>();
+    serviceLoss.onEvaluationStarted();
+    for (InstanceGroup group : masterGroups().toList()) {
+      Peer healthy = healthyBackup(group);
+      Peer compared = backupToCompare(group);
+      if (healthy != null && shouldStepDownFor(healthy, group, reports, beforeDeadline)) {
+        leaving.add(group);
+        // A stalled backup neither reports nor prepares, so the handover must not wait for it. Its
+        // VRRP thread and its data plane keep working, and can take over.
+        if (!reports.isPending(healthy)) {
+          successors.add(healthy.address());
+        }
+      } else if (blindResign.isDue() && failsAllClients(group)) {
+        // Without connection sync, only resigning shows whether a backup is alive.
+        leaving.add(group);
+      } else if (compared != null && servesBetter(compared, group, reports)) {
+        leaving.add(group);
+        successors.add(compared.address());
+        group.names().forEach(name -> preemptionHolds.put(name, compared.label() + " serves more"));
+      }
+      // A backup that has had no time to report gets no backoff, and is asked again at once.
+      if (healthy != null && (leaving.contains(group) || !reports.isPending(healthy))) {
+        serviceLoss.onEvaluated(group, healthy);
+      }
+    }
+    if (blindResign.isDue() && !leaving.isEmpty()) {
+      blindResign.onResigned(now);
+    }
+    context.instances().holdBackAfterGivingWay(preemptionHolds);
+    if (healedSplit.isDue() && haveComparedBackupsReported(reports)) {
+      healedSplit.reset();
+    }
+    return leaving.isEmpty()
+        ? null
+        : HandoverPlan.automatic(
+            Direction.STEP_DOWN, PreparePeers.bestEffort(List.copyOf(successors)), leaving);
+  }
+
+  /**
+   * Returns whether a master that fails its clients should step down for the backup. A missing
+   * health report blocks that, unless the deadline has passed and this master forwards nothing.
+   */
+  private boolean shouldStepDownFor(
+      Peer backup, InstanceGroup group, HealthReports reports, boolean beforeDeadline) {
+    MoveRule rule = isIneligible(group) ? MoveRule.CANNOT_FORWARD : MoveRule.LOST_QUORUM;
+    DirectorComparison result = reports.compare(Node.LOCAL, Node.of(backup), group);
+    return (beforeDeadline || !forwardsNothing(group))
+        ? rule.allows(result)
+        : rule.allowsAfterDelay(result);
+  }
+
+  /** Returns whether the backup's report confirms one of the reasons that need a comparison. */
+  private boolean servesBetter(Peer backup, InstanceGroup group, HealthReports reports) {
+    DirectorComparison result = reports.compare(Node.LOCAL, Node.of(backup), group);
+    return (healedSplit.isDue() && MoveRule.HEALED_SPLIT.allows(result))
+        || (comparison.isConfigOutdated() && MoveRule.OUTDATED.allows(result))
+        || (hasLocalFault(group) && MoveRule.SHARED_FAULT.allows(result));
+  }
+
+  /**
+   * Returns whether every service of the group fails its clients here, so that a move cannot harm
+   * any client. A fault alone does not prove this, because an older table or data plane may still
+   * be forwarding.
+   */
+  private boolean forwardsNothing(InstanceGroup group) {
+    return context.services().table().services().stream()
+        .map(service -> service.key())
+        .filter(context.servicesOf(group.addresses()))
+        .allMatch(context.localHealth()::failsClients);
+  }
+
+  /**
+   * Returns the groups that can step down: this director is their master, and not the address
+   * owner.
+   */
+  private Stream<InstanceGroup> masterGroups() {
+    return context.groups().stream().filter(group -> group.hasMaster() && !group.hasAddressOwner());
+  }
+
+  /**
+   * Returns whether the group cannot forward, for a reason that already justifies stepping down.
+   */
+  private boolean isIneligible(InstanceGroup group) {
+    return context.cannotForward(group) && (deadGateway.isDue() || hasLocalFault(group));
+  }
+
+  /**
+   * Returns whether a local fault makes the group fail all clients. A dead gateway does not count,
+   * because a backup probably has the same one.
+   */
+  private boolean failsAllClients(InstanceGroup group) {
+    return isIneligible(group) && hasLocalFault(group) && forwardsNothing(group);
+  }
+
+  /**
+   * Returns whether an address of the group cannot be forwarded for a reason other than a dead
+   * gateway.
+   */
+  private boolean hasLocalFault(InstanceGroup group) {
+    return group.addresses().stream()
+        .filter(context.readiness().unforwarded()::containsKey)
+        .anyMatch(address -> !context.readiness().deadGateways().containsKey(address));
+  }
+
+  /**
+   * Returns the backup that would win the election, if a comparison of health reports is due for
+   * the group. Returns null otherwise.
+   */
+  private @Nullable Peer backupToCompare(InstanceGroup group) {
+    boolean comparisonDue =
+        healedSplit.isDue()
+            || (comparison.isDue()
+                && (comparison.isConfigOutdated()
+                    || (hasLocalFault(group) && !isIneligible(group))));
+    return comparisonDue ? context.successor(group) : null;
+  }
+
+  /**
+   * Returns the backup that would win the election, if its last summary shows that it is free of
+   * this master's fault. Returns null otherwise, and during the backup's backoff.
+   */
+  private @Nullable Peer healthyBackup(InstanceGroup group) {
+    QuorumTracking quorums = context.instances().quorums();
+    boolean ineligible = isIneligible(group);
+    Peer backup =
+        serviceLoss.isDue() && (ineligible || quorums.isOutdone())
+            ? context.forwardingSuccessor(group)
+            : null;
+    return backup != null
+            && !serviceLoss.isBackingOff(group, backup)
+            && (ineligible || quorums.isOutdone(backup.address(), group.addresses()))
+        ? backup
+        : null;
+  }
+}
