@@ -17,20 +17,20 @@
 /*
  * Offsets in the frame: the last four bytes of the client's and of the virtual address, and the ports.
  */
-#define SOURCE4_AT 26
-#define DESTINATION4_AT 30
-#define PORTS4_AT 34
-#define SOURCE6_AT 34
-#define DESTINATION6_AT 50
-#define PORTS6_AT 54
+#define SOURCE4_OFFSET 26
+#define DESTINATION4_OFFSET 30
+#define PORTS4_OFFSET 34
+#define SOURCE6_OFFSET 34
+#define DESTINATION6_OFFSET 50
+#define PORTS6_OFFSET 54
 
 /* Written by PacketSender.java, which gets all numbers of this file from ./dev layout. */
 /* In `tunnel`: the candidate puts an answer of another length in the packet's place. */
 #define PLAN_REPLACED 2
-/* In `answers`, for IPv4 with full NAT: requests whose ends are recorded as their server sees them; its replies. */
+/* In `replies`, for IPv4 with full NAT: requests whose ends are recorded as their server sees them; its replies. */
 #define PLAN_RECORDS 2
 #define PLAN_REPLIES 3
-/* In `in_turn`: whole short connections, whose packets `next` counts. */
+/* In `sequential`: whole short connections, whose packets `next` counts. */
 #define PLAN_SHORT 2
 
 #define SHORT_PACKETS 6
@@ -39,19 +39,19 @@
 
 struct plan {
 	__u32 mask; /* clients - 1 */
-	__u32 in_turn; /* else at random */
+	__u32 sequential; /* else at random */
 	__u32 next;
 	__u32 random;
 	__u32 client; /* the first one's last four bytes, in host order */
 	__u32 service; /* the same of the first virtual address */
 	__u32 services; /* how many of them, less one */
 	__u32 ipv6;
-	__u32 answers; /* packets go to the client */
+	__u32 replies; /* packets go to the client */
 	__u32 tunnel; /* the candidate puts a header in front */
 	__u32 bytes; /* of the frame */
 	__u32 pause;
 	__u32 device; /* where r1_swap sends */
-	__u32 crowd; /* who the clients are: enum crowd */
+	__u32 distribution; /* who the clients are: enum client_distribution */
 	__u64 frame[FRAME_WORDS];
 	__u32 stopped; /* the rest of the run sends nothing */
 	__u32 unrecorded; /* the flow of the request that the frame still holds, plus 1 */
@@ -60,7 +60,7 @@ struct plan {
 volatile struct plan plan SEC(".data.plan");
 
 /* Bytes 26 to 41 of a frame with IPv4 and TCP. */
-struct ends {
+struct frame_tuple {
 	__u32 source;
 	__u32 destination;
 	__u16 source_port;
@@ -74,26 +74,26 @@ struct {
 	__uint(max_entries, 1);
 	__uint(map_flags, BPF_F_MMAPABLE);
 	__type(key, __u32);
-	__type(value, struct ends);
+	__type(value, struct frame_tuple);
 } recorded SEC(".maps");
 
 /* Clients that are not strewn, as they come from a gateway, a load test, or an office. */
-enum crowd {
-	CROWD_STREWN = 0, /* each address once, with any port */
-	CROWD_PORTS = 1, /* few addresses, 16,384 ports of each, one after the other */
-	CROWD_ADDRESSES = 2, /* each address once, all with the same port */
-	CROWD_NETWORK = 3, /* one /24, with one port after the other */
-	CROWD_RANDOM = 4, /* any address, any port */
+enum client_distribution {
+	CLIENTS_SCATTERED = 0, /* each address once, with any port */
+	CLIENTS_PORTS = 1, /* few addresses, 16,384 ports of each, one after the other */
+	CLIENTS_ADDRESSES = 2, /* each address once, all with the same port */
+	CLIENTS_NETWORK = 3, /* one /24, with one port after the other */
+	CLIENTS_RANDOM = 4, /* any address, any port */
 };
 
-static __always_inline __u32 next_flow(void)
+static __always_inline __u32 plan_next_flow(void)
 {
 	__u32 r = plan.random;
 
-	if (plan.in_turn) {
+	if (plan.sequential) {
 		r = plan.next;
 		plan.next = r + 1;
-		if (plan.in_turn == PLAN_SHORT)
+		if (plan.sequential == PLAN_SHORT)
 			r = r / SHORT_PACKETS - r % SHORT_PACKETS * SHORT_LAG;
 		return r & plan.mask;
 	}
@@ -104,46 +104,46 @@ static __always_inline __u32 next_flow(void)
 	return (r & plan.mask) + plan.next;
 }
 
-/* The flags of the packet that next_flow() has counted. */
-static __always_inline void write_short_flags(__u8 *tcp)
+/* The flags of the packet that plan_next_flow() has counted. */
+static __always_inline void plan_write_short_flags(__u8 *tcp)
 {
 	__u64 flags = 0x101110181002; /* from the lowest byte: SYN, ACK, request, ACK, FIN, ACK */
 
-	if (plan.in_turn == PLAN_SHORT)
+	if (plan.sequential == PLAN_SHORT)
 		tcp[13] = flags >> (plan.next - 1) % SHORT_PACKETS * 8;
 }
 
 /* Clients use any of 32,768 ports. Not in turn: that would place their connections in an order. */
-static __always_inline __u16 port_of(__u32 flow)
+static __always_inline __u16 plan_client_port(__u32 flow)
 {
-	switch (plan.crowd) {
-	case CROWD_PORTS:
+	switch (plan.distribution) {
+	case CLIENTS_PORTS:
 		return bpf_htons(1024 + (flow & 16383));
-	case CROWD_ADDRESSES:
+	case CLIENTS_ADDRESSES:
 		return bpf_htons(40000);
-	case CROWD_NETWORK:
+	case CLIENTS_NETWORK:
 		return bpf_htons(1024 + (flow >> 8));
 	default:
 		return bpf_htons(32768 | flow * 0x9e3779b1U >> 17);
 	}
 }
 
-static __always_inline __u32 address_of_flow(__u32 flow)
+static __always_inline __u32 plan_client_address(__u32 flow)
 {
-	if (plan.crowd == CROWD_PORTS)
+	if (plan.distribution == CLIENTS_PORTS)
 		flow >>= 14;
-	else if (plan.crowd == CROWD_NETWORK)
+	else if (plan.distribution == CLIENTS_NETWORK)
 		flow &= 255;
-	else if (plan.crowd == CROWD_RANDOM)
+	else if (plan.distribution == CLIENTS_RANDOM)
 		flow *= 0x85ebca6bU;
 	return bpf_htonl(plan.client + flow);
 }
 
 /* Records the request that the candidate has left in the frame. */
-static __always_inline void record(struct ends *in_frame)
+static __always_inline void plan_record_request(struct frame_tuple *in_frame)
 {
 	__u32 flow = plan.unrecorded - 1;
-	struct ends *request = bpf_map_lookup_elem(&recorded, &flow);
+	struct frame_tuple *request = bpf_map_lookup_elem(&recorded, &flow);
 
 	if (request)
 		*request = *in_frame;
@@ -151,9 +151,9 @@ static __always_inline void record(struct ends *in_frame)
 }
 
 /* The acknowledgement of the plan's frame counts from the request's sequence number. */
-static __always_inline void write_reply(struct ends *in_frame, __u32 flow)
+static __always_inline void plan_write_reply(struct frame_tuple *in_frame, __u32 flow)
 {
-	struct ends *request = bpf_map_lookup_elem(&recorded, &flow);
+	struct frame_tuple *request = bpf_map_lookup_elem(&recorded, &flow);
 	__u32 *acknowledged = (__u32 *)(in_frame + 1);
 
 	if (!request)
@@ -170,20 +170,20 @@ static __always_inline void write_reply(struct ends *in_frame, __u32 flow)
  * buffer: a driver's packet does not lie there either, and a program that reads a word of which half was just
  * written would have to wait for it.
  */
-static __always_inline int write_frame(void *data, void *end)
+static __always_inline int plan_write_frame(void *data, void *end)
 {
-	__u32 flow, client, service;
+	__u32 flow, client, vip;
 	__u64 *to = data;
 
 	if (plan.stopped || (void *)(to + FRAME4_WORDS) > end)
 		return 0;
 	if (plan.unrecorded) {
-		record(data + SOURCE4_AT);
+		plan_record_request(data + SOURCE4_OFFSET);
 		return 0;
 	}
-	flow = next_flow();
-	client = address_of_flow(flow);
-	service = bpf_htonl(plan.service + (flow & plan.services));
+	flow = plan_next_flow();
+	client = plan_client_address(flow);
+	vip = bpf_htonl(plan.service + (flow & plan.services));
 #pragma unroll
 	for (int i = 0; i < FRAME_WORDS; i++)
 		if (i < FRAME4_WORDS || (void *)(to + i + 1) <= end)
@@ -191,26 +191,26 @@ static __always_inline int write_frame(void *data, void *end)
 	if (plan.ipv6) {
 		if ((void *)(to + FRAME6_WORDS) > end)
 			return 0;
-		if (plan.answers) {
-			*(__u32 *)(data + DESTINATION6_AT) = client;
-			*(__u16 *)(data + PORTS6_AT + 2) = port_of(flow);
+		if (plan.replies) {
+			*(__u32 *)(data + DESTINATION6_OFFSET) = client;
+			*(__u16 *)(data + PORTS6_OFFSET + 2) = plan_client_port(flow);
 		} else {
-			*(__u32 *)(data + SOURCE6_AT) = client;
-			*(__u32 *)(data + DESTINATION6_AT) = service;
-			*(__u16 *)(data + PORTS6_AT) = port_of(flow);
-			write_short_flags(data + PORTS6_AT);
+			*(__u32 *)(data + SOURCE6_OFFSET) = client;
+			*(__u32 *)(data + DESTINATION6_OFFSET) = vip;
+			*(__u16 *)(data + PORTS6_OFFSET) = plan_client_port(flow);
+			plan_write_short_flags(data + PORTS6_OFFSET);
 		}
-	} else if (plan.answers == PLAN_REPLIES) {
-		write_reply(data + SOURCE4_AT, flow);
-	} else if (plan.answers == 1) {
-		*(__u32 *)(data + DESTINATION4_AT) = client;
-		*(__u16 *)(data + PORTS4_AT + 2) = port_of(flow);
+	} else if (plan.replies == PLAN_REPLIES) {
+		plan_write_reply(data + SOURCE4_OFFSET, flow);
+	} else if (plan.replies == 1) {
+		*(__u32 *)(data + DESTINATION4_OFFSET) = client;
+		*(__u16 *)(data + PORTS4_OFFSET + 2) = plan_client_port(flow);
 	} else {
-		*(__u32 *)(data + SOURCE4_AT) = client;
-		*(__u32 *)(data + DESTINATION4_AT) = service;
-		*(__u16 *)(data + PORTS4_AT) = port_of(flow);
-		write_short_flags(data + PORTS4_AT);
-		if (plan.answers == PLAN_RECORDS)
+		*(__u32 *)(data + SOURCE4_OFFSET) = client;
+		*(__u32 *)(data + DESTINATION4_OFFSET) = vip;
+		*(__u16 *)(data + PORTS4_OFFSET) = plan_client_port(flow);
+		plan_write_short_flags(data + PORTS4_OFFSET);
+		if (plan.replies == PLAN_RECORDS)
 			plan.unrecorded = flow + 1;
 	}
 	plan.sent++;

@@ -6,10 +6,10 @@
 #include <linux/bpf.h>
 #include <bpf/bpf_helpers.h>
 
-#include "stages/rewrite.h"
+#include "../datapath/packet/rewrite.h"
 
-#include "bench/lru.h"
-#include "bench/plan.h"
+#include "lru.h"
+#include "plan.h"
 
 struct {
 	__uint(type, BPF_MAP_TYPE_PROG_ARRAY);
@@ -21,14 +21,15 @@ struct {
 SEC("xdp")
 int sender(struct xdp_md *ctx)
 {
-	__s64 surplus = (void *)(long)ctx->data_end - (void *)(long)ctx->data;
+	__s64 excess = (void *)(long)ctx->data_end - (void *)(long)ctx->data;
 
-	OPAQUE(surplus); /* else clang subtracts pointers in 32 bits */
+	OPTIMIZER_HIDE_VAR(excess); /* else clang subtracts pointers in 32 bits */
 	/* Takes off what a tunnel put on; of a candidate that put nothing on it costs the same. */
-	if (plan.tunnel && (plan.tunnel == PLAN_REPLACED ? bpf_xdp_adjust_tail(ctx, plan.bytes - surplus) :
-							   bpf_xdp_adjust_head(ctx, surplus - plan.bytes)))
+	if (plan.tunnel &&
+	    (plan.tunnel == PLAN_REPLACED ? bpf_xdp_adjust_tail(ctx, plan.bytes - excess)
+					  : bpf_xdp_adjust_head(ctx, excess - plan.bytes)))
 		return XDP_ABORTED;
-	if (write_frame((void *)(long)ctx->data, (void *)(long)ctx->data_end))
+	if (plan_write_frame((void *)(long)ctx->data, (void *)(long)ctx->data_end))
 		bpf_tail_call(ctx, &candidate, 0);
 	return XDP_ABORTED;
 }
@@ -42,15 +43,16 @@ int r0_nothing(struct xdp_md *ctx)
 SEC("xdp")
 int r1_swap(struct xdp_md *ctx)
 {
-	return swap((void *)(long)ctx->data, (void *)(long)ctx->data_end) ? bpf_redirect(plan.device, 0) :
-									   XDP_PASS;
+	return ref_swap_macs((void *)(long)ctx->data, (void *)(long)ctx->data_end)
+		       ? bpf_redirect(plan.device, 0)
+		       : XDP_PASS;
 }
 
 /* Addressed to the device, and not only seen by it? */
-static __always_inline int is_ours(struct xdp_md *ctx)
+static __always_inline int ref_is_for_device(struct xdp_md *ctx)
 {
-	__u32 number = ctx->ingress_ifindex % DEVICES;
-	struct device *device = AT(devices, number);
+	__u32 device_idx = ctx->ingress_ifindex % DEVICES;
+	struct device *device = TABLE_AT(devices, device_idx);
 	void *data = (void *)(long)ctx->data, *end = (void *)(long)ctx->data_end;
 
 	return device && data + ETH_ALEN <= end && *(__u16 *)data == *(__u16 *)&device->mac[0] &&
@@ -60,9 +62,9 @@ static __always_inline int is_ours(struct xdp_md *ctx)
 SEC("xdp")
 int r2_lru(struct xdp_md *ctx)
 {
-	__u32 out = is_ours(ctx) ?
-			    lru_forward((void *)(long)ctx->data, (void *)(long)ctx->data_end) :
-			    0;
+	__u32 out = ref_is_for_device(ctx)
+			    ? lru_forward((void *)(long)ctx->data, (void *)(long)ctx->data_end)
+			    : 0;
 
 	return out ? bpf_redirect(out, 0) : XDP_PASS;
 }

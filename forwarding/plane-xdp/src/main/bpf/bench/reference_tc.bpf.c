@@ -4,10 +4,10 @@
 #include <linux/pkt_cls.h>
 #include <bpf/bpf_helpers.h>
 
-#include "stages/rewrite.h"
+#include "../datapath/packet/rewrite.h"
 
-#include "bench/lru.h"
-#include "bench/plan.h"
+#include "lru.h"
+#include "plan.h"
 
 #define PACKET_HOST 0
 
@@ -27,7 +27,7 @@ int sender(struct __sk_buff *skb)
 	 */
 	if (plan.tunnel && bpf_skb_adjust_room(skb, plan.bytes - skb->len, BPF_ADJ_ROOM_MAC, 0))
 		return TC_ACT_SHOT;
-	if (write_frame((void *)(long)skb->data, (void *)(long)skb->data_end))
+	if (plan_write_frame((void *)(long)skb->data, (void *)(long)skb->data_end))
 		bpf_tail_call(skb, &candidate, 0);
 	return TC_ACT_SHOT;
 }
@@ -41,19 +41,20 @@ int r0_nothing(struct __sk_buff *skb)
 SEC("tc")
 int r1_swap(struct __sk_buff *skb)
 {
-	return swap((void *)(long)skb->data, (void *)(long)skb->data_end) ? bpf_redirect(plan.device, 0) :
-									   TC_ACT_UNSPEC;
+	return ref_swap_macs((void *)(long)skb->data, (void *)(long)skb->data_end)
+		       ? bpf_redirect(plan.device, 0)
+		       : TC_ACT_UNSPEC;
 }
 
 /* R1 with room for an IP header: only the kernel can make it, so no tunnel costs less. */
 SEC("tc")
 int r1_room(struct __sk_buff *skb)
 {
-	__u32 bytes = skb->protocol == bpf_htons(ETH_P_IPV6) ? sizeof(struct ipv6hdr) :
-								sizeof(struct iphdr);
+	__u32 bytes = skb->protocol == bpf_htons(ETH_P_IPV6) ? sizeof(struct ipv6hdr)
+							     : sizeof(struct iphdr);
 
 	if (bpf_skb_adjust_room(skb, bytes, BPF_ADJ_ROOM_MAC, 0) ||
-	    !swap((void *)(long)skb->data, (void *)(long)skb->data_end))
+	    !ref_swap_macs((void *)(long)skb->data, (void *)(long)skb->data_end))
 		return TC_ACT_SHOT;
 	return bpf_redirect(plan.device, 0);
 }
@@ -61,9 +62,9 @@ int r1_room(struct __sk_buff *skb)
 SEC("tc")
 int r2_lru(struct __sk_buff *skb)
 {
-	__u32 out = skb->pkt_type == PACKET_HOST ?
-			    lru_forward((void *)(long)skb->data, (void *)(long)skb->data_end) :
-			    0;
+	__u32 out = skb->pkt_type == PACKET_HOST
+			    ? lru_forward((void *)(long)skb->data, (void *)(long)skb->data_end)
+			    : 0;
 
 	return out ? bpf_redirect(out, 0) : TC_ACT_UNSPEC;
 }

@@ -1,420 +1,439 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * The fast path of both hooks. The hook defines what differs: HOOK, HOOK_CTX, HOOK_DROP, hook_pass,
- * HOOK_HOP_FLAGS, hook_stages, hook_source, and how a frame is measured, rewritten and sent (xdp_write.h, tc_write.h).
+ * The fast path of both hooks. The hook defines what differs: CTX_HOOK, CTX_TYPE, CTX_ACT_DROP, ctx_pass,
+ * CTX_HOP_FLAGS, ctx_call_slow_path, ctx_call_fnat_request, and how a frame is measured, rewritten and sent (xdp_write.h, tc_write.h).
  */
 #ifndef SLUICE_FAST_PATH_H
 #define SLUICE_FAST_PATH_H
 
-#include "../stages/fast_reply.h"
-#include "../stages/fast_step.h"
-#include "../stages/fast_syn.h"
-#include "../stages/record.h"
-#include "fast_full_nat.h"
+#include "../datapath/fast/fast_reply.h"
+#include "../datapath/fast/fast_transition.h"
+#include "../datapath/fast/fast_syn.h"
+#include "../datapath/sync/sync_record.h"
+#include "fast_fnat.h"
 
 /* Rewrites the packet for its server, by whatever method; 0: that failed. */
-static __always_inline int hook_fast_rewrite(struct packet *p, __u32 number, struct hop *hop,
-					     __u32 method)
+static __always_inline int fast_rewrite(struct packet *pkt, __u32 real_idx, struct next_hop *hop,
+					__u32 method)
 {
-	struct tunnel *t;
-	int complete;
+	struct tunnel *tunnel;
+	int csum_complete;
 
 	if (method == METHOD_DR) {
-		write_macs(p->data, hop);
+		eth_write_macs(pkt->data, hop);
 		return 1;
 	}
-	complete = hook_is_checksum_complete(p);
+	csum_complete = ctx_csum_is_complete(pkt);
 	if (method == METHOD_TUN) {
-		t = AT(tunnels, number);
-		if (complete && is_plain_tunnel(t, p->family))
-			return hook_wrap_plain(p->ctx, p->ip, t, hop, p->family);
-		write_macs(p->data, hop);
-		return hook_wrap(p->ctx, number);
+		tunnel = TABLE_AT(tunnels, real_idx);
+		if (csum_complete && encap_is_ipip(tunnel, pkt->family))
+			return ctx_encap_ipip(pkt->ctx, pkt->ip, tunnel, hop, pkt->family);
+		eth_write_macs(pkt->data, hop);
+		return ctx_encap(pkt->ctx, real_idx);
 	}
-	write_macs(p->data, hop);
-	set_destination(p);
-	hook_fast_translate(p, complete);
+	eth_write_macs(pkt->data, hop);
+	rewrite_destination(pkt);
+	ctx_nat_l4(pkt, csum_complete);
 	return 1;
 }
 
-/* Sends a client's packet that has been counted, and whose server is_reachable(). */
-static __always_inline int hook_fast_send(struct packet *p, __u32 number, struct hop *hop, __u32 method)
+/* Sends a client's packet that has been counted, and whose server fast_can_forward(). */
+static __always_inline int fast_send(struct packet *pkt, __u32 real_idx, struct next_hop *hop,
+				     __u32 method)
 {
-	decrement_hops(p);
-	hook_sum_hops(p->ctx, p->family);
-	if (!hook_fast_rewrite(p, number, hop, method))
-		return HOOK_DROP;
-	return hook_send(p->ctx, hop->ifindex);
+	pkt_decrement_ttl(pkt);
+	ctx_csum_hop_limit(pkt->ctx, pkt->family);
+	if (!fast_rewrite(pkt, real_idx, hop, method))
+		return CTX_ACT_DROP;
+	return ctx_redirect(pkt->ctx, hop->ifindex);
 }
 
 /*
- * Forwards a client's packet to its server, by whatever method, or TO_STAGES. c: the entry; 0: the
+ * Forwards a client's packet to its server, by whatever method, or TO_SLOW_PATH. conn: the entry; 0: the
  * connection is new.
  */
-static __always_inline int hook_fast_request(HOOK_CTX *ctx, void *data, __u32 family, struct conn *c,
-					     __u32 meta)
+static __always_inline int fast_forward_request(CTX_TYPE *ctx, void *data, __u32 family,
+						struct conn *conn, __u32 meta)
 {
-	__u64 number = CUT_TO_reals(meta);
-	struct packet p = { .ctx = ctx, .segment = hook_segment(ctx) };
-	struct real *real = AT(reals, number);
-	struct hop *hop;
+	__u64 real_idx = MASK_INDEX_reals(meta);
+	struct packet pkt = { .ctx = ctx, .gso_size = ctx_gso_size(ctx) };
+	struct real *real = TABLE_AT(reals, real_idx);
+	struct next_hop *hop;
 	__u32 method;
 
 	if (!real)
-		return TO_STAGES;
-	locate_headers(&p, family, data);
-	p.real = real;
-	method = READ(real->method); /* Java may change it at any moment */
-	hop = hop_of(real);
-	if (!is_reachable(&p, real, hop, method) || (c && !keep_alive(c, meta, clock_now())) ||
-	    !count_request(c, meta, number, p.ip_bytes))
-		return TO_STAGES;
-	return hook_fast_send(&p, number, hop, method);
+		return TO_SLOW_PATH;
+	fast_parse(&pkt, family, data);
+	pkt.real = real;
+	method = READ_ONCE(real->method); /* Java may change it at any moment */
+	hop = real_hop(real);
+	if (!fast_can_forward(&pkt, real, hop, method) ||
+	    (conn && !fast_refresh_conn(conn, meta, clock_now())) ||
+	    !fast_count_request(conn, meta, real_idx, pkt.ip_bytes))
+		return TO_SLOW_PATH;
+	return fast_send(&pkt, real_idx, hop, method);
 }
 
 /* Static, like the other functions here: the verifier knows from the caller that the headers are there. */
-static __noinline int hook_fast_request4(HOOK_CTX *ctx, void *data, struct conn *c, __u32 meta)
+static __noinline int fast_forward_request4(CTX_TYPE *ctx, void *data, struct conn *conn,
+					    __u32 meta)
 {
-	return hook_fast_request(ctx, data, FAMILY_IPV4, c, meta);
+	return fast_forward_request(ctx, data, FAMILY_IPV4, conn, meta);
 }
 
-static __noinline int hook_fast_request6(HOOK_CTX *ctx, void *data, struct conn *c, __u32 meta)
+static __noinline int fast_forward_request6(CTX_TYPE *ctx, void *data, struct conn *conn,
+					    __u32 meta)
 {
-	return hook_fast_request(ctx, data, FAMILY_IPV6, c, meta);
+	return fast_forward_request(ctx, data, FAMILY_IPV6, conn, meta);
 }
 
 /* Sends a segment whose entry has changed. Its headers are read again: before Linux 6.9 the stack has no room for them. */
-static __always_inline int hook_send_step(HOOK_CTX *ctx, __u32 family, __u64 number, struct hop *hop, __u32 method)
+static __always_inline int fast_send_after_transition(CTX_TYPE *ctx, __u32 family, __u64 real_idx,
+						      struct next_hop *hop, __u32 method)
 {
-	void *data = (void *)CONTEXT_FIELD(ctx, data), *end = (void *)CONTEXT_FIELD(ctx, data_end);
-	struct packet p = { .ctx = ctx, .segment = hook_segment(ctx), .real = AT_CUT(reals, number) };
+	void *data = (void *)CTX_FIELD(ctx, data), *end = (void *)CTX_FIELD(ctx, data_end);
+	struct packet pkt = { .ctx = ctx,
+			      .gso_size = ctx_gso_size(ctx),
+			      .real = TABLE_AT_MASKED(reals, real_idx) };
 
-	if (!p.real || data + (family == FAMILY_IPV6 ? FAST6_BYTES : FAST_BYTES) > end)
-		return HOOK_DROP;
-	locate_headers(&p, family, data);
-	p.protocol = IPPROTO_TCP;
-	count_fast_packet(number, p.ip_bytes);
-	return hook_fast_send(&p, number, hop, method);
+	if (!pkt.real || data + (family == FAMILY_IPV6 ? FAST_MIN_FRAME6 : FAST_MIN_FRAME4) > end)
+		return CTX_ACT_DROP;
+	fast_parse(&pkt, family, data);
+	pkt.protocol = IPPROTO_TCP;
+	stats_count_fast_packet(real_idx, pkt.ip_bytes);
+	return fast_send(&pkt, real_idx, hop, method);
 }
 
-/* A client's segment without a SYN that may change its entry, or TO_STAGES. The caller has classified it. */
-static __always_inline int hook_fast_step(HOOK_CTX *ctx, __u32 family)
+/* A client's segment without a SYN that may change its entry, or TO_SLOW_PATH. The caller has classified it. */
+static __always_inline int fast_transition(CTX_TYPE *ctx, __u32 family)
 {
-	void *data = (void *)CONTEXT_FIELD(ctx, data), *end = (void *)CONTEXT_FIELD(ctx, data_end);
-	struct packet p = { .ctx = ctx, .segment = hook_segment(ctx) };
-	struct opening *o = opening_space();
-	__u32 service, meta, method;
-	enum table table;
-	struct conn *c;
-	struct hop *hop;
+	void *data = (void *)CTX_FIELD(ctx, data), *end = (void *)CTX_FIELD(ctx, data_end);
+	struct packet pkt = { .ctx = ctx, .gso_size = ctx_gso_size(ctx) };
+	struct conn_request *req = conn_request_scratch();
+	__u32 service_idx, meta, method;
+	enum conn_table table;
+	struct conn *conn;
+	struct next_hop *hop;
 	__u64 endpoint;
 
-	if (!o || data + (family == FAMILY_IPV6 ? FAST6_BYTES : FAST_BYTES) > end)
-		return TO_STAGES;
-	locate_headers(&p, family, data);
-	if (p.protocol != IPPROTO_TCP || ((struct tcphdr *)p.l4)->doff < 5)
-		return TO_STAGES;
-	endpoint = destination_key(&p);
-	service = confirm_service(&p, service_near(endpoint));
-	if (!service || is_full_service(endpoint))
-		return TO_STAGES;
-	describe_step(o, &p, service, endpoint);
-	c = find_step_conn(&p, &o->flow, &table, &meta);
-	p.real = c ? AT(reals, meta) : 0;
-	if (!p.real)
-		return TO_STAGES;
-	method = READ(p.real->method);
-	hop = hop_of(p.real);
+	if (!req || data + (family == FAMILY_IPV6 ? FAST_MIN_FRAME6 : FAST_MIN_FRAME4) > end)
+		return TO_SLOW_PATH;
+	fast_parse(&pkt, family, data);
+	if (pkt.protocol != IPPROTO_TCP || ((struct tcphdr *)pkt.l4)->doff < 5)
+		return TO_SLOW_PATH;
+	endpoint = fast_destination_key(&pkt);
+	service_idx = fast_confirm_service(&pkt, svc_lookup_fast(endpoint));
+	if (!service_idx || fast_is_fnat_service(endpoint))
+		return TO_SLOW_PATH;
+	fast_conn_request_init(req, &pkt, service_idx, endpoint);
+	conn = fast_find_transition_conn(&pkt, &req->flow, &table, &meta);
+	pkt.real = conn ? TABLE_AT(reals, meta) : NULL;
+	if (!pkt.real)
+		return TO_SLOW_PATH;
+	method = READ_ONCE(pkt.real->method);
+	hop = real_hop(pkt.real);
 	/* Nothing may fail once the entry has changed: the stages would change it again. */
-	if (!is_reachable(&p, p.real, hop, method) || is_expired(meta, o->flow.now - READ(c->seen)) ||
-	    !follow_request(o, table, c, meta, p.real))
-		return TO_STAGES;
-	if (o->ripe)
-		promote(o);
-	return hook_send_step(ctx, family, CUT_TO_reals(meta), hop, method);
+	if (!fast_can_forward(&pkt, pkt.real, hop, method) ||
+	    conn_is_expired(meta, req->flow.now - READ_ONCE(conn->last_seen)) ||
+	    !conn_update_on_request(req, table, conn, meta, pkt.real))
+		return TO_SLOW_PATH;
+	if (req->should_promote)
+		conn_promote(req);
+	return fast_send_after_transition(ctx, family, MASK_INDEX_reals(meta), hop, method);
 }
 
 /* Not static, so that they are verified once, and not for each caller. */
-__noinline int hook_fast_step4(HOOK_CTX *ctx)
+__noinline int fast_transition4(CTX_TYPE *ctx)
 {
-	return hook_fast_step(ctx, FAMILY_IPV4);
+	return fast_transition(ctx, FAMILY_IPV4);
 }
 
-__noinline int hook_fast_step6(HOOK_CTX *ctx)
+__noinline int fast_transition6(CTX_TYPE *ctx)
 {
-	return hook_fast_step(ctx, FAMILY_IPV6);
+	return fast_transition(ctx, FAMILY_IPV6);
 }
 
-/* A NAT server's reply, or TO_STAGES. */
-static __always_inline int hook_fast_reply(HOOK_CTX *ctx, void *data, __u32 family, __u32 sender)
+/* A NAT server's reply, or TO_SLOW_PATH. */
+static __always_inline int fast_nat_reply(CTX_TYPE *ctx, void *data, __u32 family, __u32 real_idx)
 {
-	struct packet p = {
+	struct packet pkt = {
 		.ctx = ctx,
-		.ingress = hook_ingress(ctx),
-		.segment = hook_segment(ctx),
+		.ingress = ctx_ingress_ifindex(ctx),
+		.gso_size = ctx_gso_size(ctx),
 	};
 	struct route *route;
-	int complete;
+	int csum_complete;
 
-	locate_headers(&p, family, data);
-	route = find_fast_reply(&p, sender);
+	fast_parse(&pkt, family, data);
+	route = fast_prepare_nat_reply(&pkt, real_idx);
 	if (!route)
-		return TO_STAGES;
-	complete = hook_is_checksum_complete(&p);
-	write_macs(data, route->dmac);
-	set_source(&p);
-	hook_sum_hops(ctx, family);
-	hook_fast_translate(&p, complete);
+		return TO_SLOW_PATH;
+	csum_complete = ctx_csum_is_complete(&pkt);
+	eth_write_macs(data, route->dmac);
+	rewrite_finish_reply(&pkt);
+	ctx_csum_hop_limit(ctx, family);
+	ctx_nat_l4(&pkt, csum_complete);
 	return bpf_redirect(route->ifindex, 0);
 }
 
-static __noinline int hook_fast_reply4(HOOK_CTX *ctx, void *data, __u32 sender)
+static __noinline int fast_nat_reply4(CTX_TYPE *ctx, void *data, __u32 real_idx)
 {
-	return hook_fast_reply(ctx, data, FAMILY_IPV4, sender);
+	return fast_nat_reply(ctx, data, FAMILY_IPV4, real_idx);
 }
 
-static __noinline int hook_fast_reply6(HOOK_CTX *ctx, void *data, __u32 sender)
+static __noinline int fast_nat_reply6(CTX_TYPE *ctx, void *data, __u32 real_idx)
 {
-	return hook_fast_reply(ctx, data, FAMILY_IPV6, sender);
+	return fast_nat_reply(ctx, data, FAMILY_IPV6, real_idx);
 }
 
 /* Is the packet certainly for no service? There may be services that its address and port do not show. */
-static __always_inline int is_foreign(__u32 found)
+static __always_inline int fast_is_for_no_service(__u32 candidate_idx)
 {
-	return !found && !(config.features & (WILDCARDS | FEATURE_TRACE));
+	return !candidate_idx && !(config.features & (WILDCARD_FEATURES | FEATURE_TRACE));
 }
 
 /*
- * Makes the SYN of a new connection ready for PROGRAM_SOURCE, as the stages do with full NAT: TO_SOURCE, or
- * TO_STAGES.
+ * Makes the SYN of a new connection ready for PROGRAM_FNAT_REQUEST, as the stages do with full NAT: TO_FNAT_REQUEST, or
+ * TO_SLOW_PATH.
  */
-static __always_inline int hook_full_syn(HOOK_CTX *ctx, void *data, __u32 family, __u32 number)
+static __always_inline int fast_fnat_syn(CTX_TYPE *ctx, void *data, __u32 family, __u32 real_idx)
 {
-	struct packet p = { .ctx = ctx, .segment = hook_segment(ctx) };
-	struct outgoing *g = outgoing_space();
-	struct opening *o = opening_space();
-	struct hop *hop;
+	struct packet pkt = { .ctx = ctx, .gso_size = ctx_gso_size(ctx) };
+	struct fnat_request *fnat = fnat_request_scratch();
+	struct conn_request *req = conn_request_scratch();
+	struct next_hop *hop;
 
-	p.real = AT(reals, number);
-	if (!g || !o || !p.real || number & HASHED || !p.real->port || p.real->family != family ||
-	    p.real->flags & (REAL_REMOVED | REAL_BY_ROUTE | REAL_LOST) || !is_full_server(number))
-		return TO_STAGES;
-	locate_headers(&p, family, data);
-	hop = hop_of(p.real);
-	if ((hop->flags & HOOK_HOP_FLAGS) != HOP_RESOLVED || p.segment || p.headers > p.ip_bytes ||
-	    !fits_mtu(&p, hop->flags >> HOP_MTU_SHIFT))
-		return TO_STAGES;
-	g->flow = o->flow;
-	g->real = number;
-	g->l3 = sizeof(struct ethhdr);
-	g->l4 = sizeof(struct ethhdr) + plain_ip_bytes(&p);
-	g->headers = p.headers;
-	g->ip_bytes = p.ip_bytes;
-	g->ifindex = hop->ifindex;
-	g->next = 0;
-	g->fragment = 0;
-	g->protocol = IPPROTO_TCP;
-	g->event = EV_SYN;
-	g->pieces = 0;
-	count_in(number, p.ip_bytes);
-	decrement_hops(&p);
-	hook_sum_hops(ctx, family);
-	hook_fast_rewrite(&p, number, hop, METHOD_NAT);
-	return TO_SOURCE;
+	pkt.real = TABLE_AT(reals, real_idx);
+	if (!fnat || !req || !pkt.real || real_idx & REAL_IDX_STATELESS || !pkt.real->port ||
+	    pkt.real->family != family ||
+	    pkt.real->flags & (REAL_REMOVED | REAL_BY_ROUTE | REAL_LOST) || !real_is_fnat(real_idx))
+		return TO_SLOW_PATH;
+	fast_parse(&pkt, family, data);
+	hop = real_hop(pkt.real);
+	if ((hop->flags & CTX_HOP_FLAGS) != HOP_RESOLVED || pkt.gso_size ||
+	    pkt.header_len > pkt.ip_bytes || !pkt_fits_mtu(&pkt, hop->flags >> HOP_MTU_SHIFT))
+		return TO_SLOW_PATH;
+	fnat->flow = req->flow;
+	fnat->real_idx = real_idx;
+	fnat->l3 = sizeof(struct ethhdr);
+	fnat->l4 = sizeof(struct ethhdr) + fast_ip_header_len(&pkt);
+	fnat->header_len = pkt.header_len;
+	fnat->ip_bytes = pkt.ip_bytes;
+	fnat->ifindex = hop->ifindex;
+	fnat->resolve_idx = 0;
+	fnat->frag_mtu = 0;
+	fnat->protocol = IPPROTO_TCP;
+	fnat->event = EV_SYN;
+	fnat->frag_id = 0;
+	stats_count_in(real_idx, pkt.ip_bytes);
+	pkt_decrement_ttl(&pkt);
+	ctx_csum_hop_limit(ctx, family);
+	fast_rewrite(&pkt, real_idx, hop, METHOD_NAT);
+	return TO_FNAT_REQUEST;
 }
 
 /* Functions of their own: opening a connection needs the rest of the stack. */
-static __noinline int hook_full_syn4(HOOK_CTX *ctx, void *data, __u32 number)
+static __noinline int fast_fnat_syn4(CTX_TYPE *ctx, void *data, __u32 real_idx)
 {
-	return hook_full_syn(ctx, data, FAMILY_IPV4, number);
+	return fast_fnat_syn(ctx, data, FAMILY_IPV4, real_idx);
 }
 
-static __noinline int hook_full_syn6(HOOK_CTX *ctx, void *data, __u32 number)
+static __noinline int fast_fnat_syn6(CTX_TYPE *ctx, void *data, __u32 real_idx)
 {
-	return hook_full_syn(ctx, data, FAMILY_IPV6, number);
+	return fast_fnat_syn(ctx, data, FAMILY_IPV6, real_idx);
 }
 
-static __always_inline int has_full_nat(__u32 number)
+static __always_inline int fast_real_uses_lports(__u32 real_idx)
 {
-	struct real *real = AT(reals, number);
+	struct real *real = TABLE_AT(reals, real_idx);
 
-	return has_local_ports() && real && real->flags & REAL_FULL;
+	return fnat_has_tables() && real && real->flags & REAL_FNAT;
 }
 
-/* A SYN; TO_STAGES or TO_SOURCE. */
-static __always_inline int hook_fast_syn(HOOK_CTX *ctx, void *data, __u32 family)
+/* A SYN; TO_SLOW_PATH or TO_FNAT_REQUEST. */
+static __always_inline int fast_syn(CTX_TYPE *ctx, void *data, __u32 family)
 {
-	__u32 found, service, real;
-	struct packet p;
+	__u32 candidate_idx, service_idx, real_idx;
+	struct packet pkt;
 	__u64 endpoint;
 
-	locate_headers(&p, family, data);
-	endpoint = destination_key(&p);
-	found = service_find(endpoint);
-	service = confirm_service(&p, found);
-	if (!service) {
-		if (!is_foreign(found) || (config.nat && find_sender(&p)))
-			return TO_STAGES;
-		return hook_pass(ctx, VERDICT_NO_SERVICE);
+	fast_parse(&pkt, family, data);
+	endpoint = fast_destination_key(&pkt);
+	candidate_idx = svc_lookup(endpoint);
+	service_idx = fast_confirm_service(&pkt, candidate_idx);
+	if (!service_idx) {
+		if (!fast_is_for_no_service(candidate_idx) ||
+		    (config.nat_servers && fast_find_nat_real(&pkt)))
+			return TO_SLOW_PATH;
+		return ctx_pass(ctx, VERDICT_NO_SERVICE);
 	}
-	p.ctx = ctx;
-	real = open_fast(&p, service, endpoint, is_full_service(endpoint));
-	if (real && has_full_nat(real))
-		return family == FAMILY_IPV6 ? hook_full_syn6(ctx, data, real) : hook_full_syn4(ctx, data, real);
-	if (!real || (sends_records() && !(real & HASHED) && !answers_pass(real) && !skips_record(service, clock_now())))
-		return TO_STAGES;
-	return hook_fast_request(ctx, data, family, 0, real);
+	pkt.ctx = ctx;
+	real_idx = fast_open_conn(&pkt, service_idx, endpoint, fast_is_fnat_service(endpoint));
+	if (real_idx && fast_real_uses_lports(real_idx))
+		return family == FAMILY_IPV6 ? fast_fnat_syn6(ctx, data, real_idx)
+					     : fast_fnat_syn4(ctx, data, real_idx);
+	if (!real_idx ||
+	    (sync_records_enabled() && !(real_idx & REAL_IDX_STATELESS) &&
+	     !real_replies_pass_here(real_idx) && !sync_skips_record(service_idx, clock_now())))
+		return TO_SLOW_PATH;
+	return fast_forward_request(ctx, data, family, NULL, real_idx);
 }
 
-static __noinline int hook_fast_syn4(HOOK_CTX *ctx, void *data)
+static __noinline int fast_syn4(CTX_TYPE *ctx, void *data)
 {
-	return hook_fast_syn(ctx, data, FAMILY_IPV4);
+	return fast_syn(ctx, data, FAMILY_IPV4);
 }
 
-static __noinline int hook_fast_syn6(HOOK_CTX *ctx, void *data)
+static __noinline int fast_syn6(CTX_TYPE *ctx, void *data)
 {
-	return hook_fast_syn(ctx, data, FAMILY_IPV6);
+	return fast_syn(ctx, data, FAMILY_IPV6);
 }
 
 /* A packet to an address and port without a service: perhaps a NAT server's reply. */
-static __always_inline int hook_no_service(HOOK_CTX *ctx, void *data, __u32 family, __u32 found)
+static __always_inline int fast_no_service(CTX_TYPE *ctx, void *data, __u32 family,
+					   __u32 candidate_idx)
 {
-	struct packet p;
-	__u32 sender;
+	struct packet pkt;
+	__u32 real_idx;
 	int action;
 
 	if (config.features & NO_FAST_PATH)
-		return TO_STAGES;
-	OPAQUE(data); /* else clang keeps the headers for this in registers that requests need */
-	locate_headers(&p, family, data);
-	sender = config.nat ? find_sender(&p) : 0;
-	if (!sender && is_foreign(found))
-		return hook_pass(ctx, VERDICT_NO_SERVICE);
-	if (sender && !has_full_nat(sender)) {
-		action = family == FAMILY_IPV6 ? hook_fast_reply6(ctx, data, sender)
-					       : hook_fast_reply4(ctx, data, sender);
-		if (likely(action != TO_STAGES))
+		return TO_SLOW_PATH;
+	OPTIMIZER_HIDE_VAR(data); /* else clang keeps the headers for this in registers that requests need */
+	fast_parse(&pkt, family, data);
+	real_idx = config.nat_servers ? fast_find_nat_real(&pkt) : 0;
+	if (!real_idx && fast_is_for_no_service(candidate_idx))
+		return ctx_pass(ctx, VERDICT_NO_SERVICE);
+	if (real_idx && !fast_real_uses_lports(real_idx)) {
+		action = family == FAMILY_IPV6 ? fast_nat_reply6(ctx, data, real_idx)
+					       : fast_nat_reply4(ctx, data, real_idx);
+		if (likely(action != TO_SLOW_PATH))
 			return action;
 	}
-	if (!(config.features & FEATURE_FULL))
-		return TO_STAGES;
-	return family == FAMILY_IPV6 ? hook_fast_return6(ctx) : hook_fast_return4(ctx);
+	if (!(config.features & FEATURE_FNAT))
+		return TO_SLOW_PATH;
+	return family == FAMILY_IPV6 ? fast_fnat_reply6(ctx) : fast_fnat_reply4(ctx);
 }
 
-/* A packet that needs more than new MACs, or TO_STAGES. One call for each method: a return takes as long as the rest. */
-static __always_inline int hook_fast_other(HOOK_CTX *ctx, void *data, __u32 family, struct real *real,
-					   struct conn *c, __u32 meta)
+/* A packet that needs more than new MACs, or TO_SLOW_PATH. One call for each method: a return takes as long as the rest. */
+static __always_inline int fast_forward_rewritten(CTX_TYPE *ctx, void *data, __u32 family,
+						  struct real *real, struct conn *conn, __u32 meta)
 {
-	if (has_local_ports() && real->flags & REAL_FULL)
-		return family == FAMILY_IPV6 ? hook_fast_source6(ctx, data, c, meta)
-					     : hook_fast_source4(ctx, data, c, meta);
-	return family == FAMILY_IPV6 ? hook_fast_request6(ctx, data, c, meta)
-				     : hook_fast_request4(ctx, data, c, meta);
+	if (fnat_has_tables() && real->flags & REAL_FNAT)
+		return family == FAMILY_IPV6 ? fast_fnat_request6(ctx, data, conn, meta)
+					     : fast_fnat_request4(ctx, data, conn, meta);
+	return family == FAMILY_IPV6 ? fast_forward_request6(ctx, data, conn, meta)
+				     : fast_forward_request4(ctx, data, conn, meta);
 }
 
-/* Result of a slower path; TO_STAGES continues in the full program. */
-static __always_inline int hook_or_stages(HOOK_CTX *ctx, __u32 family, int action)
+/* Result of a slower path; TO_SLOW_PATH continues in the full program. */
+static __always_inline int fast_or_slow_path(CTX_TYPE *ctx, __u32 family, int action)
 {
-	return action != TO_STAGES ? action : hook_stages(ctx, family);
+	return action != TO_SLOW_PATH ? action : ctx_call_slow_path(ctx, family);
 }
 
 /* The same for a client's packet, which may only have to change its entry. */
-static __always_inline int hook_or_step(HOOK_CTX *ctx, __u32 family, int action)
+static __always_inline int fast_or_transition(CTX_TYPE *ctx, __u32 family, int action)
 {
-	if (action == TO_STAGES)
-		action = family == FAMILY_IPV6 ? hook_fast_step6(ctx) : hook_fast_step4(ctx);
-	return hook_or_stages(ctx, family, action);
+	if (action == TO_SLOW_PATH)
+		action = family == FAMILY_IPV6 ? fast_transition6(ctx) : fast_transition4(ctx);
+	return fast_or_slow_path(ctx, family, action);
 }
 
 /* A data packet of this entry: sent here with direct routing, else by a call. */
-static __always_inline int hook_fast_direct(HOOK_CTX *ctx, struct packet *p, struct conn *c, __u32 meta,
-					    __u32 now)
+static __always_inline int fast_forward_established(CTX_TYPE *ctx, struct packet *pkt,
+						    struct conn *conn, __u32 meta, __u32 now)
 {
-	__u64 number = CUT_TO_reals(meta);
-	struct real *real = AT_CUT(reals, number);
-	__u32 family = p->family, mtu, ifindex;
-	struct plain_hop *plain;
+	__u64 real_idx = MASK_INDEX_reals(meta);
+	struct real *real = TABLE_AT_MASKED(reals, real_idx);
+	__u32 family = pkt->family, dr_mtu, ifindex;
+	struct dr_hop *dr_hop;
 
 	if (!real)
-		return hook_stages(ctx, family);
-	plain = &real->plain;
-	mtu = READ(plain->mtu[HOOK]);
-	if (unlikely(p->ip_bytes > mtu))
-		return hook_or_step(ctx, family, hook_fast_other(ctx, p->data, family, real, c, meta));
-	if (unlikely((!keep_alive(c, meta, now) && !keep_closing(c, meta, now)) ||
-		     !count_fast_packet(number, p->ip_bytes)))
-		return hook_or_step(ctx, family, TO_STAGES);
-	plain = BEHIND(plain, mtu);
-	ifindex = READ(plain->ifindex);
-	decrement_hops(p);
-	hook_sum_hops(ctx, family);
-	write_macs(p->data, plain);
-	return hook_send(ctx, ifindex);
+		return ctx_call_slow_path(ctx, family);
+	dr_hop = &real->dr_hop;
+	dr_mtu = READ_ONCE(dr_hop->mtu[CTX_HOOK]);
+	if (unlikely(pkt->ip_bytes > dr_mtu))
+		return fast_or_transition(
+			ctx, family,
+			fast_forward_rewritten(ctx, pkt->data, family, real, conn, meta));
+	if (unlikely((!fast_refresh_conn(conn, meta, now) &&
+		      !fast_refresh_closing_conn(conn, meta, now)) ||
+		     !stats_count_fast_packet(real_idx, pkt->ip_bytes)))
+		return fast_or_transition(ctx, family, TO_SLOW_PATH);
+	dr_hop = ADDR_DEP(dr_hop, dr_mtu);
+	ifindex = READ_ONCE(dr_hop->ifindex);
+	pkt_decrement_ttl(pkt);
+	ctx_csum_hop_limit(ctx, family);
+	eth_write_macs(pkt->data, dr_hop);
+	return ctx_redirect(ctx, ifindex);
 }
 
 /* A data packet to a service with full NAT: without a call, and with one hash for entry and port. */
-static __always_inline int hook_fast_full(HOOK_CTX *ctx, void *data, __u32 family, __u32 service,
-					  __u64 endpoint)
+static __always_inline int fast_forward_fnat(CTX_TYPE *ctx, void *data, __u32 family,
+					     __u32 service_idx, __u64 endpoint)
 {
-	struct packet p;
-	struct flow f;
-	struct conn *c;
+	struct packet pkt;
+	struct flow flow;
+	struct conn *conn;
 	struct real *real;
 	__u32 meta;
 
-	locate_headers(&p, family, data);
-	f.key = client_key(&p, sender_of(&p), p.source_port);
-	set_endpoint(&f, service, endpoint);
-	fetch_given(&f);
-	c = find_fast_conn(&p, &f, sender_of(&p), &meta);
-	real = c ? AT(reals, meta) : 0;
+	fast_parse(&pkt, family, data);
+	flow.key = fast_client_key(&pkt, pkt_saddr(&pkt), pkt.source_port);
+	flow_set_endpoint(&flow, service_idx, endpoint);
+	conn_lport_prefetch(&flow);
+	conn = fast_find_conn(&pkt, &flow, pkt_saddr(&pkt), &meta);
+	real = conn ? TABLE_AT(reals, meta) : NULL;
 	if (!real)
-		return hook_stages(ctx, family);
-	if (likely(real->flags & REAL_FULL))
-		return hook_or_stages(ctx, family, hook_fast_source(ctx, data, family, &f, c, meta));
-	return hook_fast_direct(ctx, &p, c, meta, clock_now());
+		return ctx_call_slow_path(ctx, family);
+	if (likely(real->flags & REAL_FNAT))
+		return fast_or_slow_path(ctx, family,
+					 fast_fnat_request(ctx, data, family, &flow, conn, meta));
+	return fast_forward_established(ctx, &pkt, conn, meta, clock_now());
 }
 
 /*
  * Data packets with direct routing are handled here, others in functions of their own, which leave the
  * registers to this one.
  */
-static __always_inline int hook_fast(HOOK_CTX *ctx, void *data, __u32 family)
+static __always_inline int fast_process(CTX_TYPE *ctx, void *data, __u32 family)
 {
-	__u32 now = clock_now(), found, service, meta;
+	__u32 now = clock_now(), candidate_idx, service_idx, meta;
 	__u64 endpoint;
 	enum fast_kind kind;
-	struct packet p;
-	struct conn *c;
+	struct packet pkt;
+	struct conn *conn;
 
-	locate_headers(&p, family, data);
-	p.frame_bytes = hook_bytes(ctx);
-	kind = classify(&p);
+	fast_parse(&pkt, family, data);
+	pkt.frame_bytes = ctx_frame_len(ctx);
+	kind = fast_classify(&pkt);
 	if (unlikely(kind != FAST_DATA)) {
 		int action;
 
 		if (kind == NOT_FAST)
-			return hook_stages(ctx, family);
-		if (kind == FAST_END)
-			return hook_or_step(ctx, family, TO_STAGES);
-		action = family == FAMILY_IPV6 ? hook_fast_syn6(ctx, data) : hook_fast_syn4(ctx, data);
-		if (has_local_ports() && action == TO_SOURCE)
-			return hook_source(ctx, family);
-		return hook_or_stages(ctx, family, action);
+			return ctx_call_slow_path(ctx, family);
+		if (kind == FAST_FIN_OR_RST)
+			return fast_or_transition(ctx, family, TO_SLOW_PATH);
+		action = family == FAMILY_IPV6 ? fast_syn6(ctx, data) : fast_syn4(ctx, data);
+		if (fnat_has_tables() && action == TO_FNAT_REQUEST)
+			return ctx_call_fnat_request(ctx, family);
+		return fast_or_slow_path(ctx, family, action);
 	}
-	endpoint = destination_key(&p);
-	found = service_near(endpoint);
-	service = confirm_service(&p, found);
-	if (unlikely(!service))
-		return hook_or_stages(ctx, family, hook_no_service(ctx, data, family, found));
-	if (unlikely(is_full_service(endpoint)))
-		return hook_fast_full(ctx, data, family, service, endpoint);
-	c = find_request_conn(&p, service, endpoint, &meta);
-	if (unlikely(!c)) {
-		fetch_for_promotion(data, family);
-		return hook_or_step(ctx, family, TO_STAGES);
+	endpoint = fast_destination_key(&pkt);
+	candidate_idx = svc_lookup_fast(endpoint);
+	service_idx = fast_confirm_service(&pkt, candidate_idx);
+	if (unlikely(!service_idx))
+		return fast_or_slow_path(ctx, family,
+					 fast_no_service(ctx, data, family, candidate_idx));
+	if (unlikely(fast_is_fnat_service(endpoint)))
+		return fast_forward_fnat(ctx, data, family, service_idx, endpoint);
+	conn = fast_find_request_conn(&pkt, service_idx, endpoint, &meta);
+	if (unlikely(!conn)) {
+		fast_prefetch_for_promotion(data, family);
+		return fast_or_transition(ctx, family, TO_SLOW_PATH);
 	}
-	return hook_fast_direct(ctx, &p, c, meta, now);
+	return fast_forward_established(ctx, &pkt, conn, meta, now);
 }
 
 #endif

@@ -6,7 +6,7 @@
 #ifndef SLUICE_TC_FRAGMENTS_H
 #define SLUICE_TC_FRAGMENTS_H
 
-#include "../stages/fragment_send.h"
+#include "../datapath/packet/fragment_send.h"
 #include "tc_write.h"
 
 struct fragment6_headers {
@@ -17,10 +17,10 @@ struct fragment6_headers {
 	__u32 id;
 };
 
-/* As send_fragments(), for IPv6. A packet with extension headers leaves whole. */
-__noinline int send_fragments6(struct __sk_buff *skb, __u32 mtu, __u32 ifindex)
+/* As frag_send4(), for IPv6. A packet with extension headers leaves whole. */
+__noinline int frag_send6(struct __sk_buff *skb, __u32 mtu, __u32 ifindex)
 {
-	__u32 zero = 0, done = 0, share = (mtu - sizeof(struct fragment6_headers)) & ~7U;
+	__u32 zero = 0, done = 0, frag_payload_len = (mtu - sizeof(struct fragment6_headers)) & ~7U;
 	struct fragment_tail *tail = bpf_map_lookup_elem(&fragment_tails, &zero);
 	struct fragment6_headers h = {};
 	__u64 payload;
@@ -29,21 +29,24 @@ __noinline int send_fragments6(struct __sk_buff *skb, __u32 mtu, __u32 ifindex)
 		return TC_ACT_SHOT;
 	if (h.ip.nexthdr != IPPROTO_TCP && h.ip.nexthdr != IPPROTO_UDP)
 		return bpf_redirect(ifindex, 0);
-	payload = length_within(bpf_ntohs(h.ip.payload_len), sizeof(tail->bytes));
-	if (!payload || bpf_skb_load_bytes(skb, sizeof(struct ethhdr) + sizeof(h.ip), tail->bytes, payload))
+	payload = verifier_bound_length(bpf_ntohs(h.ip.payload_len), sizeof(tail->bytes));
+	if (!payload ||
+	    bpf_skb_load_bytes(skb, sizeof(struct ethhdr) + sizeof(h.ip), tail->bytes, payload))
 		return TC_ACT_SHOT;
-	if (share > TAIL_BYTES - 8)
-		share = TAIL_BYTES - 8;
+	if (frag_payload_len > FRAG_TAIL_BYTES - 8)
+		frag_payload_len = FRAG_TAIL_BYTES - 8;
 	h.next = h.ip.nexthdr;
 	h.ip.nexthdr = IP6_FRAGMENT;
 	h.id = bpf_get_prandom_u32();
 #pragma nounroll
-	for (int i = 0; i < FRAGMENTS_AT_MOST && done < TAIL_BYTES; i++, done += share) {
-		__u32 more = payload - done > share, bytes = more ? share : payload - done;
+	for (int i = 0; i < MAX_FRAGMENTS && done < FRAG_TAIL_BYTES;
+	     i++, done += frag_payload_len) {
+		__u32 more = payload - done > frag_payload_len,
+		      bytes = more ? frag_payload_len : payload - done;
 
 		h.ip.payload_len = bpf_htons(bytes + sizeof(h) - sizeof(h.ip));
 		h.offset = bpf_htons(done | more);
-		if (!fill_fragment(skb, sizeof(struct ethhdr) + sizeof(h), bytes, done) ||
+		if (!frag_fill_payload(skb, sizeof(struct ethhdr) + sizeof(h), bytes, done) ||
 		    bpf_skb_store_bytes(skb, sizeof(struct ethhdr), &h, sizeof(h), 0))
 			return TC_ACT_SHOT;
 		if (!more)
@@ -59,58 +62,61 @@ static __always_inline int tc_send_fragments(struct __sk_buff *skb, __u32 mtu, _
 	__u8 version = 0;
 
 	bpf_skb_load_bytes(skb, sizeof(struct ethhdr), &version, sizeof(version));
-	return version >> 4 == 6 ? send_fragments6(skb, mtu, ifindex) : send_fragments(skb, mtu, ifindex);
+	return version >> 4 == 6 ? frag_send6(skb, mtu, ifindex) : frag_send4(skb, mtu, ifindex);
 }
 
 /* How the packets of a finished frame leave. */
-struct departure {
+struct tx_params {
 	__u32 ifindex;
-	__u32 next;   /* the server whose next hop is to be resolved; 0: the frame has its MAC */
+	__u32 resolve_idx;   /* the server whose next hop is to be resolved; 0: the frame has its MAC */
 	__u32 mtu;    /* longer ones leave in fragments; 0: none does */
-	__u32 tunnel; /* the server whose header they have yet to get, which the MTU leaves room for; 0: none */
+	__u32 tunnel_idx; /* the server whose header they have yet to get, which the MTU leaves room for; 0: none */
 	__u32 l4;
 	__u32 protocol;
 	__u32 bytes;   /* out: of the last packet's frame */
-	__u32 wrapped; /* out: and of the tunnel's header that it has got in addition */
+	__u32 encap_len; /* out: and of the tunnel's header that it has got in addition */
 };
 
-static __always_inline __u32 checksum_at(struct departure *d)
+static __always_inline __u32 tc_tx_csum_offset(struct tx_params *tx)
 {
-	return d->l4 + (d->protocol == IPPROTO_UDP ? 6 : 16);
+	return tx->l4 + (tx->protocol == IPPROTO_UDP ? 6 : 16);
 }
 
-static __always_inline int leaves_whole(struct departure *d, __u32 frame_bytes)
+static __always_inline int tc_tx_fits_mtu(struct tx_params *tx, __u32 frame_bytes)
 {
-	return !d->mtu || frame_bytes - sizeof(struct ethhdr) <= d->mtu;
+	return !tx->mtu || frame_bytes - sizeof(struct ethhdr) <= tx->mtu;
 }
 
 /* Completes the checksum where the device cannot: over several fragments, or behind our header. 0: that failed. */
-__noinline int tc_finish_packet(struct __sk_buff *skb, struct departure *d)
+__noinline int tc_finish_packet(struct __sk_buff *skb, struct tx_params *tx)
 {
-	if (!d)
+	if (!tx)
 		return 0;
-	d->bytes = skb->len;
-	if ((leaves_whole(d, d->bytes) && !d->tunnel) || !tc_is_offloaded(skb))
+	tx->bytes = skb->len;
+	if ((tc_tx_fits_mtu(tx, tx->bytes) && !tx->tunnel_idx) || !tc_is_offloaded(skb))
 		return 1;
-	return d->protocol != IPPROTO_SCTP && tc_end_offload(skb) && tc_complete_checksum(skb, d->l4, checksum_at(d));
+	return tx->protocol != IPPROTO_SCTP && tc_end_offload(skb) &&
+	       tc_complete_checksum(skb, tx->l4, tc_tx_csum_offset(tx));
 }
 
-__noinline int tc_send_finished(struct __sk_buff *skb, struct departure *d)
+__noinline int tc_send_finished(struct __sk_buff *skb, struct tx_params *tx)
 {
-	if (!d)
+	if (!tx)
 		return TC_ACT_SHOT;
-	if (d->next)
-		return tc_neighbour(d->next);
-	d->wrapped = skb->len - d->bytes;
-	return leaves_whole(d, d->bytes) ? bpf_redirect(d->ifindex, 0) : tc_send_fragments(skb, d->mtu + d->wrapped, d->ifindex);
+	if (tx->resolve_idx)
+		return tc_send_via_neighbour(tx->resolve_idx);
+	tx->encap_len = skb->len - tx->bytes;
+	return tc_tx_fits_mtu(tx, tx->bytes)
+		       ? bpf_redirect(tx->ifindex, 0)
+		       : tc_send_fragments(skb, tx->mtu + tx->encap_len, tx->ifindex);
 }
 
-/* Sends one packet: whole, or in fragments. Three calls, as the stack has no room for a function above tc_wrap(). */
-static __always_inline int tc_send_packet(struct __sk_buff *skb, struct departure *d)
+/* Sends one packet: whole, or in fragments. Three calls, as the stack has no room for a function above tc_encap(). */
+static __always_inline int tc_send_packet(struct __sk_buff *skb, struct tx_params *tx)
 {
-	if (!tc_finish_packet(skb, d) || (d->tunnel && !tc_wrap(skb, d->tunnel, 1)))
+	if (!tc_finish_packet(skb, tx) || (tx->tunnel_idx && !tc_encap(skb, tx->tunnel_idx, 1)))
 		return TC_ACT_SHOT;
-	return tc_send_finished(skb, d);
+	return tc_send_finished(skb, tx);
 }
 
 #endif

@@ -6,24 +6,24 @@
 #ifndef SLUICE_TC_OFFLOAD_H
 #define SLUICE_TC_OFFLOAD_H
 
-#include "../stages/tunnel.h"
+#include "../datapath/packet/encap.h"
 
 /* A checksum is computed in pieces of this size, for at most a jumbo frame. */
-#define SUM_BYTES 512
-#define SUM_STEPS 20
+#define CSUM_CHUNK_BYTES 512
+#define MAX_CSUM_CHUNKS 20
 
-struct packet_piece {
-	__u64 word[SUM_BYTES / 8];
+struct csum_chunk {
+	__u64 word[CSUM_CHUNK_BYTES / 8];
 };
 
 /* 0 -> a processor has one packet at a time. */
-PERCPU_MAP(packet_pieces, struct packet_piece, 1);
+PERCPU_MAP(packet_pieces, struct csum_chunk, 1);
 
-static __always_inline struct packet_piece *piece_space(void)
+static __always_inline struct csum_chunk *csum_chunk_scratch(void)
 {
-	__u32 first = 0;
+	__u32 zero = 0;
 
-	return bpf_map_lookup_elem(&packet_pieces, &first);
+	return bpf_map_lookup_elem(&packet_pieces, &zero);
 }
 
 /* Is the device to complete a checksum? Then the kernel's helper ignores a change of the data, at any place. */
@@ -32,7 +32,8 @@ __noinline int tc_is_offloaded(struct __sk_buff *skb)
 	const __u32 check = __builtin_offsetof(struct ethhdr, h_proto);
 	__u16 before = 0, after = 0;
 
-	if (bpf_skb_load_bytes(skb, check, &before, sizeof(before)) || bpf_l4_csum_replace(skb, check, 0, 0x1234, 0) ||
+	if (bpf_skb_load_bytes(skb, check, &before, sizeof(before)) ||
+	    bpf_l4_csum_replace(skb, check, 0, 0x1234, 0) ||
 	    bpf_skb_load_bytes(skb, check, &after, sizeof(after)))
 		return 0;
 	bpf_skb_store_bytes(skb, check, &before, sizeof(before), 0);
@@ -40,17 +41,19 @@ __noinline int tc_is_offloaded(struct __sk_buff *skb)
 }
 
 /* The sum over one piece of the packet, which ends at `end`. */
-__noinline int tc_sum_piece(struct __sk_buff *skb, __u32 at, __u32 end)
+__noinline int tc_csum_chunk(struct __sk_buff *skb, __u32 offset, __u32 end)
 {
-	struct packet_piece *piece = piece_space();
-	__u64 bytes = length_within(end - at > SUM_BYTES ? SUM_BYTES : end - at, SUM_BYTES);
+	struct csum_chunk *chunk = csum_chunk_scratch();
+	__u64 bytes = verifier_bound_length(end - offset > CSUM_CHUNK_BYTES ? CSUM_CHUNK_BYTES
+									    : end - offset,
+					    CSUM_CHUNK_BYTES);
 
-	if (!piece || !bytes)
+	if (!chunk || !bytes)
 		return 0;
-	__builtin_memset(piece, 0, sizeof(*piece));
-	if (bpf_skb_load_bytes(skb, at, piece, bytes))
+	__builtin_memset(chunk, 0, sizeof(*chunk));
+	if (bpf_skb_load_bytes(skb, offset, chunk, bytes))
 		return 0;
-	return carry((__u32)bpf_csum_diff(0, 0, (__be32 *)piece, sizeof(*piece), 0));
+	return csum_fold((__u32)bpf_csum_diff(NULL, 0, (__be32 *)chunk, sizeof(*chunk), 0));
 }
 
 /* Completes a checksum that has only the sum of the pseudo header, as a device would. 0: it could not be written. */
@@ -60,9 +63,9 @@ __noinline int tc_complete_checksum(struct __sk_buff *skb, __u32 l4, __u32 check
 	__u16 value;
 
 #pragma nounroll
-	for (int i = 0; i < SUM_STEPS && l4 < end; i++, l4 += SUM_BYTES)
-		sum += tc_sum_piece(skb, l4, end);
-	value = (__u16)~carry(sum) ?: 0xffff;
+	for (int i = 0; i < MAX_CSUM_CHUNKS && l4 < end; i++, l4 += CSUM_CHUNK_BYTES)
+		sum += tc_csum_chunk(skb, l4, end);
+	value = (__u16)~csum_fold(sum) ?: 0xffff;
 	return l4 >= end && !bpf_skb_store_bytes(skb, check, &value, sizeof(value), 0);
 }
 
@@ -73,18 +76,18 @@ __noinline int tc_complete_checksum(struct __sk_buff *skb, __u32 l4, __u32 check
 __noinline int tc_end_offload(struct __sk_buff *skb)
 {
 	/* The helper insists that an IP header is left. */
-	const __u32 least = sizeof(struct ethhdr) + SUM_BYTES + sizeof(struct ipv6hdr);
-	struct packet_piece *piece = piece_space();
+	const __u32 min_len = sizeof(struct ethhdr) + CSUM_CHUNK_BYTES + sizeof(struct ipv6hdr);
+	struct csum_chunk *chunk = csum_chunk_scratch();
 	__u32 length = skb->len;
 
-	if (!piece || (length < least && bpf_skb_change_tail(skb, least, 0)))
+	if (!chunk || (length < min_len && bpf_skb_change_tail(skb, min_len, 0)))
 		return 0;
-	if (bpf_skb_load_bytes(skb, sizeof(struct ethhdr), piece, SUM_BYTES) ||
-	    bpf_skb_adjust_room(skb, -SUM_BYTES, BPF_ADJ_ROOM_MAC, 0) ||
-	    bpf_skb_adjust_room(skb, SUM_BYTES, BPF_ADJ_ROOM_MAC, 0) ||
-	    bpf_skb_store_bytes(skb, sizeof(struct ethhdr), piece, SUM_BYTES, 0))
+	if (bpf_skb_load_bytes(skb, sizeof(struct ethhdr), chunk, CSUM_CHUNK_BYTES) ||
+	    bpf_skb_adjust_room(skb, -CSUM_CHUNK_BYTES, BPF_ADJ_ROOM_MAC, 0) ||
+	    bpf_skb_adjust_room(skb, CSUM_CHUNK_BYTES, BPF_ADJ_ROOM_MAC, 0) ||
+	    bpf_skb_store_bytes(skb, sizeof(struct ethhdr), chunk, CSUM_CHUNK_BYTES, 0))
 		return 0;
-	return length >= least || !bpf_skb_change_tail(skb, length, 0);
+	return length >= min_len || !bpf_skb_change_tail(skb, length, 0);
 }
 
 #endif

@@ -7,76 +7,80 @@
 #ifndef SLUICE_TC_SYN_RESEND_H
 #define SLUICE_TC_SYN_RESEND_H
 
-#include "tc_syn_proxy.h"
+#include "tc_synproxy.h"
 
 /* Does the client of this port still have it, and wait? */
-__noinline int is_waiting(struct local_port *at, __u64 key)
+__noinline int synproxy_client_is_waiting(struct local_port *lport, __u64 key)
 {
-	struct flow f = {};
-	struct holder h;
+	struct flow flow = {};
+	struct conn_ref ref;
 
-	if (!at || !key || key & KEY_LOCK || !at->proxied || either_has_ended(at))
+	if (!lport || !key || key & KEY_LOCK || !lport->proxied || lport_either_closed(lport))
 		return 0;
-	recall_flow(&f, at, key);
-	return has_port(&f, at, &h) && state_of(READ(h.conn->meta)) != ST_CLOSE;
+	lport_get_flow(&flow, lport, key);
+	return lport_is_owned_by(&flow, lport, &ref) &&
+	       conn_state(READ_ONCE(ref.conn->meta)) != ST_CLOSE;
 }
 
-static __always_inline void address_draft(struct draft *d, __u32 family, const struct address *from,
-					  const struct address *to)
+static __always_inline void synproxy_packet_set_addresses(struct synproxy_packet *spkt,
+							  __u32 family, const struct address *from,
+							  const struct address *to)
 {
 	if (family == FAMILY_IPV6) {
-		d->ip6.version = 6;
-		d->ip6.nexthdr = IPPROTO_TCP;
-		d->ip6.hop_limit = 64;
-		*address_of(&d->ip6.saddr) = *from;
-		*address_of(&d->ip6.daddr) = *to;
+		spkt->ip6.version = 6;
+		spkt->ip6.nexthdr = IPPROTO_TCP;
+		spkt->ip6.hop_limit = 64;
+		*addr_from_in6(&spkt->ip6.saddr) = *from;
+		*addr_from_in6(&spkt->ip6.daddr) = *to;
 		return;
 	}
-	d->ip.version = 4;
-	d->ip.ihl = 5;
-	d->ip.frag_off = bpf_htons(IP_DF);
-	d->ip.ttl = 64;
-	d->ip.protocol = IPPROTO_TCP;
-	d->ip.saddr = from->word[0];
-	d->ip.daddr = to->word[0];
+	spkt->ip.version = 4;
+	spkt->ip.ihl = 5;
+	spkt->ip.frag_off = bpf_htons(IP_DF);
+	spkt->ip.ttl = 64;
+	spkt->ip.protocol = IPPROTO_TCP;
+	spkt->ip.saddr = from->word[0];
+	spkt->ip.daddr = to->word[0];
 }
 
 /* The packet has the port's place behind its Ethernet header. 1: a SYN was sent. */
-static __always_inline int tc_resend(struct __sk_buff *skb, __u32 family)
+static __always_inline int tc_synproxy_resend_syn(struct __sk_buff *skb, __u32 family)
 {
 	/* On the stack: a packet may come in between and use a processor's own space. */
-	struct draft d __attribute__((aligned(8)));
-	struct proxied_port *proxied;
-	struct local_port *at;
+	struct synproxy_packet spkt __attribute__((aligned(8)));
+	struct synproxy_port *proxy;
+	struct local_port *lport;
 	struct address *from;
 	struct real *real;
-	struct hop *hop;
-	__u32 place = 0;
+	struct next_hop *hop;
+	__u32 slot = 0;
 	__u64 key;
 
-	if (bpf_skb_load_bytes(skb, sizeof(struct ethhdr), &place, sizeof(place)))
+	if (bpf_skb_load_bytes(skb, sizeof(struct ethhdr), &slot, sizeof(slot)))
 		return 0;
-	place = redispatch_proxied(place, family);
-	at = AT(local_ports, place);
-	proxied = AT(proxied_ports, place);
-	key = at ? READ(at->key) : 0;
-	if (!at || !proxied || !is_waiting(BEHIND(at, key), key) || proxy_state(proxied) != PROXY_WAITING)
+	slot = redispatch_synproxy(slot, family);
+	lport = TABLE_AT(local_ports, slot);
+	proxy = TABLE_AT(proxied_ports, slot);
+	key = lport ? READ_ONCE(lport->key) : 0;
+	if (!lport || !proxy || !synproxy_client_is_waiting(ADDR_DEP(lport, key), key) ||
+	    synproxy_get_state(proxy) != SYNPROXY_WAITING)
 		return 0;
-	at = BEHIND(at, key);
-	real = AT(reals, at->real);
-	from = seen_address(at);
+	lport = ADDR_DEP(lport, key);
+	real = TABLE_AT(reals, lport->real_idx);
+	from = lport_source_address(lport);
 	if (!real || !from || real->family != family || real->flags & REAL_REMOVED)
 		return 0;
-	hop = hop_of(real);
+	hop = real_hop(real);
 	if ((hop->flags & (HOP_RESOLVED | HOP_LOCAL)) != HOP_RESOLVED ||
-	    (hop->flags & HOP_IPSEC && is_request_for_ipsec(real, family, from)))
+	    (hop->flags & HOP_IPSEC && ipsec_may_apply_to_request(real, family, from)))
 		return 0;
-	__builtin_memset(&d, 0, sizeof(d));
-	address_draft(&d, family, from, &real->address);
-	d.tcp.source = seen_port(at);
-	d.tcp.dest = at->server_port;
-	call_server(&d, proxied->stamp, family, at, proxied);
-	return is_still_port(at, key) && hook_put(skb, &d, family, sizeof(struct ethhdr), 1) &&
+	__builtin_memset(&spkt, 0, sizeof(spkt));
+	synproxy_packet_set_addresses(&spkt, family, from, &real->address);
+	spkt.tcp.source = lport_source_port(lport);
+	spkt.tcp.dest = lport->server_port;
+	synproxy_build_server_syn(&spkt, proxy->client_tsval, family, lport, proxy);
+	return lport_recheck_key(lport, key) &&
+	       ctx_replace_packet(skb, &spkt, family, sizeof(struct ethhdr), 1) &&
 	       !bpf_skb_store_bytes(skb, 0, hop, sizeof(hop->dst) + sizeof(hop->src), 0) &&
 	       !bpf_clone_redirect(skb, hop->ifindex, 0);
 }
@@ -84,13 +88,13 @@ static __always_inline int tc_resend(struct __sk_buff *skb, __u32 family)
 SEC("tc")
 int sluice_resend4(struct __sk_buff *skb)
 {
-	return tc_resend(skb, FAMILY_IPV4);
+	return tc_synproxy_resend_syn(skb, FAMILY_IPV4);
 }
 
 SEC("tc")
 int sluice_resend6(struct __sk_buff *skb)
 {
-	return tc_resend(skb, FAMILY_IPV6);
+	return tc_synproxy_resend_syn(skb, FAMILY_IPV6);
 }
 
 #endif

@@ -19,7 +19,7 @@ const __u32 crc32c_bytes[16] = {
 };
 
 /* Product of two polynomials, modulo CRC32c's. */
-__noinline __u32 crc32c_times(__u32 a, __u32 b)
+__noinline __u32 crc32c_multiply(__u32 a, __u32 b)
 {
 	__u32 product = 0;
 
@@ -32,16 +32,16 @@ __noinline __u32 crc32c_times(__u32 a, __u32 b)
 }
 
 /*
- * The change of the checksum, in exclusive or, when the first word of so many bytes changes by `change`; both
+ * The change of the checksum, in exclusive or, when the first word of so many bytes changes by `diff`; both
  * as they lie in memory of a little-endian machine.
  */
-__noinline __u32 crc32c_change(__u32 change, __u32 bytes)
+__noinline __u32 crc32c_diff(__u32 diff, __u32 bytes)
 {
 #pragma nounroll
 	for (__u32 i = 0; i < 16; i++)
 		if (bytes >> i & 1)
-			change = crc32c_times(change, crc32c_bytes[i & 15]);
-	return change;
+			diff = crc32c_multiply(diff, crc32c_bytes[i & 15]);
+	return diff;
 }
 
 #endif

@@ -13,9 +13,9 @@
  * whose last two are the checksum, which grows by as much: one addition does both, unless the
  * checksum overflows.
  */
-static __always_inline void decrement_ttl(struct iphdr *ip)
+static __always_inline void ipv4_decrement_ttl(struct iphdr *ip)
 {
-	__u32 word = word32(&ip->ttl);
+	__u32 word = load_u32(&ip->ttl);
 
 	if (unlikely(word >= 0xfffe0000)) {
 		word += 0x10000;
@@ -25,9 +25,9 @@ static __always_inline void decrement_ttl(struct iphdr *ip)
 }
 
 /* A checksum after a change of the sum by less than 2^48 (RFC 1624, equation 3). */
-static __always_inline __u16 csum_change(__u16 check, __u64 change)
+static __always_inline __u16 csum_apply_diff(__u16 check, __u64 csum_diff)
 {
-	__u64 sum = (__u16)~check + change;
+	__u64 sum = (__u16)~check + csum_diff;
 
 	sum = (sum & 0xffff) + (sum >> 16 & 0xffff) + (sum >> 32);
 	sum = (sum & 0xffff) + (sum >> 16);
@@ -37,22 +37,22 @@ static __always_inline __u16 csum_change(__u16 check, __u64 change)
 /* A checksum after one word of 16 bits was replaced. */
 static __always_inline __u16 csum_replace2(__u16 check, __u16 from, __u16 to)
 {
-	return csum_change(check, (__u64)(__u16)~from + to);
+	return csum_apply_diff(check, (__u64)(__u16)~from + to);
 }
 
 /* A checksum after an IPv4 address was replaced. */
 static __always_inline __u16 csum_replace4(__u16 check, __u32 from, __u32 to)
 {
-	return csum_change(check, (__u64)(__u32)~from + to);
+	return csum_apply_diff(check, (__u64)(__u32)~from + to);
 }
 
-static __always_inline __u64 sum_of(const struct address *a)
+static __always_inline __u64 csum_address(const struct address *a)
 {
 	return (__u64)a->word[0] + a->word[1] + a->word[2] + a->word[3];
 }
 
 /* By how much a sum grows when an IPv6 address is replaced: to minus from, not yet folded. */
-static __always_inline __u64 sum_change(const struct address *from, const struct address *to)
+static __always_inline __u64 csum_address_diff(const struct address *from, const struct address *to)
 {
 	__u64 sum = 0;
 
@@ -63,7 +63,7 @@ static __always_inline __u64 sum_change(const struct address *from, const struct
 }
 
 /* A sum in 32 bits. */
-static __always_inline __u32 folded(__u64 sum)
+static __always_inline __u32 csum_fold32(__u64 sum)
 {
 	sum = (sum & 0xffffffff) + (sum >> 32);
 	return (__u32)((sum & 0xffffffff) + (sum >> 32));

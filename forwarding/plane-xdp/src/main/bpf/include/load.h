@@ -3,24 +3,26 @@
 #ifndef SLUICE_LOAD_H
 #define SLUICE_LOAD_H
 
-#include "busy.h"
+#include "percpu.h"
 
 /* All processors together hold back at most this part of a server's upper threshold. */
-#define THRESHOLD_PARTS 128
+#define PENDING_LIMIT_DIVISOR 128
 
 /* The two counts in what a slot holds. */
-static __always_inline __s64 active_of(__u64 held)
+static __always_inline __s64 load_pending_active(__u64 pending)
 {
-	return (__s64)(held << (64 - OWN_SHIFT - OWN_INACTIVE_SHIFT)) >> (64 - OWN_INACTIVE_SHIFT);
+	return (__s64)(pending << (64 - PERCPU_DELTA_SHIFT - PERCPU_INACTIVE_SHIFT)) >>
+	       (64 - PERCPU_INACTIVE_SHIFT);
 }
 
-static __always_inline __s64 inactive_of(__u64 held)
+static __always_inline __s64 load_pending_inactive(__u64 pending)
 {
-	return (amount_of(held) - active_of(held)) >> OWN_INACTIVE_SHIFT;
+	return (percpu_pending_delta(pending) - load_pending_active(pending)) >>
+	       PERCPU_INACTIVE_SHIFT;
 }
 
 /* One processor may have passed on the end of a connection whose beginning another one still holds. */
-static __always_inline __u64 at_least_zero(__s64 count)
+static __always_inline __u64 clamp_to_zero(__s64 count)
 {
 	__s64 sign = count >> 63;
 
@@ -28,7 +30,7 @@ static __always_inline __u64 at_least_zero(__s64 count)
 	return count & ~sign;
 }
 
-static __always_inline void add_to_load(struct load *load, __s64 active, __s64 inactive)
+static __always_inline void load_add_shared(struct real_load *load, __s64 active, __s64 inactive)
 {
 	__s64 connections;
 	__u32 upper;
@@ -37,79 +39,86 @@ static __always_inline void add_to_load(struct load *load, __s64 active, __s64 i
 		__sync_fetch_and_add(&load->active, active);
 	if (inactive)
 		__sync_fetch_and_add(&load->inactive, inactive);
-	upper = READ(load->upper);
+	upper = READ_ONCE(load->upper_threshold);
 	if (likely(!upper))
 		return;
-	connections = READ(load->active) + READ(load->inactive);
+	connections = READ_ONCE(load->active) + READ_ONCE(load->inactive);
 	if (active + inactive > 0 && connections >= upper)
-		WRITE(load->overloaded, 1);
-	else if (active + inactive < 0 && connections < READ(load->lower))
-		WRITE(load->overloaded, 0);
+		WRITE_ONCE(load->overloaded, 1);
+	else if (active + inactive < 0 && connections < READ_ONCE(load->lower_threshold))
+		WRITE_ONCE(load->overloaded, 0);
 }
 
-static __always_inline int may_hold(struct load *load, __s64 connections)
+static __always_inline int load_may_defer(struct real_load *load, __s64 connections)
 {
-	__u64 upper = READ(load->upper);
+	__u64 upper = READ_ONCE(load->upper_threshold);
 
-	return !upper || (connections < 0 ? -connections : connections) * THRESHOLD_PARTS * processors() <= upper;
+	return !upper || (connections < 0 ? -connections : connections) * PENDING_LIMIT_DIVISOR *
+					 cpu_count() <=
+				 upper;
 }
 
 /*
  * Notes that this processor holds a change in this tick, and in `uses` how many do: each of them counts once in a
- * tick. processors() may be far more, with few receive queues.
+ * tick. cpu_count() may be far more, with few receive queues.
  */
-static __always_inline void note_holding(void)
+static __always_inline void load_count_pending_cpu(void)
 {
-	struct own *own;
+	struct percpu_slot *pcpu;
 	struct busy_mark *mark;
-	__u32 now = own_tick(), count;
+	__u32 now = percpu_tick(), count;
 
-	own = own_at(bpf_get_smp_processor_id(), OWN_HOLDING);
-	mark = AT(busy_marks, OWN_HOLDING);
-	if (!own || !mark || own->tick == now)
+	pcpu = percpu_slot_at(bpf_get_smp_processor_id(), PERCPU_SLOT_PENDING_CPUS);
+	mark = TABLE_AT(busy_marks, PERCPU_SLOT_PENDING_CPUS);
+	if (!pcpu || !mark || pcpu->tick == now)
 		return;
 	count = __sync_fetch_and_add(&mark->tick, 1);
-	own->uses = (count - (__u32)own->value) / (now - own->tick);
-	own->value = count;
-	own->tick = now;
+	pcpu->uses = (count - (__u32)pcpu->cursor) / (now - pcpu->tick);
+	pcpu->cursor = count;
+	pcpu->tick = now;
 }
 
-/* change_load() where several processors open many connections. */
-__noinline int change_shared_load(__u32 real, int active, int inactive)
+/* load_update() where several processors open many connections. */
+__noinline int load_update_multi_cpu(__u32 real_idx, int active, int inactive)
 {
-	__u64 due, held;
-	struct own *own = take_own(OWN_LOADS + (real & 1023), real & REAL_MASK, &due);
-	struct load *load;
+	__u64 flushed, pending;
+	struct percpu_slot *pcpu = percpu_acquire(PERCPU_SLOT_LOADS + (real_idx & 1023),
+						  real_idx & REAL_MASK, &flushed);
+	struct real_load *load;
 
-	if (unlikely(amount_of(due))) {
-		load = AT(loads, due & OWN_NUMBER);
+	if (unlikely(percpu_pending_delta(flushed))) {
+		load = TABLE_AT(loads, flushed & PERCPU_ID_MASK);
 		if (load)
-			add_to_load(load, active_of(due), inactive_of(due));
+			load_add_shared(load, load_pending_active(flushed),
+					load_pending_inactive(flushed));
 	}
-	load = AT(loads, real);
+	load = TABLE_AT(loads, real_idx);
 	if (!load)
 		return 0;
-	if (is_busy_slot(own)) {
-		held = READ(own->held);
-		if (may_hold(load, active_of(held) + inactive_of(held) + active + inactive) &&
-		    hold(own, held, real & REAL_MASK, active + inactive * (1L << OWN_INACTIVE_SHIFT))) {
-			note_holding();
+	if (percpu_is_busy(pcpu)) {
+		pending = READ_ONCE(pcpu->pending);
+		if (load_may_defer(load, load_pending_active(pending) +
+						 load_pending_inactive(pending) + active +
+						 inactive) &&
+		    percpu_add_pending(pcpu, pending, real_idx & REAL_MASK,
+				       active + inactive * (1L << PERCPU_INACTIVE_SHIFT))) {
+			load_count_pending_cpu();
 			return 0;
 		}
 	}
-	add_to_load(load, active, inactive);
+	load_add_shared(load, active, inactive);
 	return 0;
 }
 
 /* Changes a server's active and inactive connections, each by one at most. */
-static __always_inline void change_load(__u32 real, int active, int inactive)
+static __always_inline void load_update(__u32 real_idx, int active, int inactive)
 {
-	struct load *load = AT(loads, real);
+	struct real_load *load = TABLE_AT(loads, real_idx);
 
-	if (!opens_alone())
-		change_shared_load(real, active, inactive);
+	if (!percpu_is_single_cpu())
+		load_update_multi_cpu(real_idx, active, inactive);
 	else if (load)
-		add_to_load(load, active, inactive);
+		load_add_shared(load, active, inactive);
 }
 
 #endif

@@ -15,13 +15,13 @@
 
 /*
  * 1 in sluice_which.bpf.c, whose stages only say what they would do: there nothing changes that others read. The
- * means for it are in include/asks.h; what writes without them looks at ASKS.
+ * means for it are in include/dry_run.h; what writes without them looks at DRY_RUN.
  */
-#ifndef ASKS
-#define ASKS 0
-#define set_ended(real, active)
-#define has_ended() 0
-#define LEAVE_OUT_ENDED(server, connections, others)
+#ifndef DRY_RUN
+#define DRY_RUN 0
+#define dry_run_set_deleted(real_idx, active)
+#define dry_run_has_deleted() 0
+#define DRY_RUN_EXCLUDE_DELETED(server, connections, others)
 #endif
 
 #define ARRAY_MAP(name, value_type, entries, flags)                                               \
@@ -34,39 +34,39 @@
 	} name SEC(".maps")
 
 /*
- * A table has a power of two of entries, and AT() leads to one of them. All of it is one value of a map:
+ * A table has a power of two of entries, and TABLE_AT() leads to one of them. All of it is one value of a map:
  * its address is known when the program is loaded, and no index goes through memory, which each lookup in
  * an array of many values waits for. Before Linux 6.0 a value has 4 MB at most: there (SMALL_VALUES) a
  * table is such an array.
  */
 #ifdef SMALL_VALUES
-#define TABLE_OF(name, value_type, entries) ARRAY_MAP(name, value_type, entries, BPF_F_MMAPABLE)
+#define DEFINE_SIZED_TABLE(name, value_type, entries) ARRAY_MAP(name, value_type, entries, BPF_F_MMAPABLE)
 /* A function, so that all numbers have one place on the stack. */
-static __always_inline void *value_at(void *map, __u32 number)
+static __always_inline void *table_lookup(void *map, __u32 index)
 {
-	return bpf_map_lookup_elem(map, &number);
+	return bpf_map_lookup_elem(map, &index);
 }
-#define AT_CUT(table, number) ((__typeof__(table.value))value_at(&table, number))
+#define TABLE_AT_MASKED(table, index) ((__typeof__(table.value))table_lookup(&table, index))
 #else
-#define TABLE_OF(name, value_type, entries)                                                        \
-	struct {                                                                                   \
-		value_type entry[entries];                                                            \
+#define DEFINE_SIZED_TABLE(name, value_type, entries) \
+	struct {                                      \
+		value_type entry[entries];            \
 	} name SEC(".bss." #name)
 /* There is an entry behind each number, so that nobody has to look whether there is. */
-#define AT_CUT(table, number)                                                                      \
-	({                                                                                         \
-		__typeof__(&table.entry[0]) entry_ =                                               \
-			(void *)&table + (__u64)(number) * sizeof(table.entry[0]);                 \
-		if (!entry_)                                                                       \
-			__builtin_unreachable();                                                   \
-		entry_;                                                                            \
+#define TABLE_AT_MASKED(table, index)                                             \
+	({                                                                        \
+		__typeof__(&table.entry[0]) entry_ =                              \
+			(void *)&table + (__u64)(index) * sizeof(table.entry[0]); \
+		if (!entry_)                                                      \
+			__builtin_unreachable();                                  \
+		entry_;                                                           \
 	})
 #endif
 
-/* AT_CUT is for numbers that have been cut to the table's size. */
-#define AT(table, number) AT_CUT(table, CUT_TO_##table(number))
+/* TABLE_AT_MASKED is for numbers that have been cut to the table's size. */
+#define TABLE_AT(table, index) TABLE_AT_MASKED(table, MASK_INDEX_##table(index))
 
-#define TABLE(name, value_type) TABLE_OF(name, value_type, 16)
+#define DEFINE_TABLE(name, value_type) DEFINE_SIZED_TABLE(name, value_type, 16)
 
 /*
  * Constants that Java sets before loading, in the instructions themselves, where reading a variable would
@@ -114,55 +114,55 @@ const __u32 lock_mask = LOCK_MASK;
 const __u32 own_mask = OWN_MASK;
 const __u32 way_flags_mask = WAY_FLAGS_MASK;
 
-#define BAKED(constant)                                                                            \
-	({                                                                                         \
-		__u32 baked_ = constant;                                                           \
-		asm("" : "+r"(baked_));                                                            \
-		baked_;                                                                            \
+#define LOAD_TIME_CONST(constant)        \
+	({                               \
+		__u32 value_ = constant; \
+		asm("" : "+r"(value_));  \
+		value_;                  \
 	})
 
 /* The operation is one instruction with the constant in it. */
-#define CUT(number, mask)                                                                          \
-	({                                                                                         \
-		__u64 cut_ = (number);                                                             \
-		asm("%0 &= %1" : "+r"(cut_) : "i"(mask));                                          \
-		cut_;                                                                              \
+#define MASK_INDEX(index, mask)                              \
+	({                                                   \
+		__u64 masked_ = (index);                     \
+		asm("%0 &= %1" : "+r"(masked_) : "i"(mask)); \
+		masked_;                                     \
 	})
-#define TIMES(number, constant)                                                                    \
-	({                                                                                         \
-		__u64 times_ = (number);                                                           \
-		asm("%0 *= %1" : "+r"(times_) : "i"(constant));                                    \
-		times_;                                                                            \
+#define MULTIPLY_CONST(index, constant)                           \
+	({                                                        \
+		__u64 product_ = (index);                         \
+		asm("%0 *= %1" : "+r"(product_) : "i"(constant)); \
+		product_;                                         \
 	})
 
-#define CUT_TO_service_table(n) CUT(n, SERVICE_MASK)
-#define CUT_TO_nat_table(n) CUT(n, NAT_MASK)
-#define CUT_TO_services(n) CUT(n, SERVICES_MASK)
-#define CUT_TO_drops(n) CUT(n, SERVICES_MASK)
-#define CUT_TO_pool(n) CUT(n, POOL_MASK)
-#define CUT_TO_reals(n) CUT(n, REALS_MASK)
-#define CUT_TO_tunnels(n) CUT(n, REALS_MASK)
-#define CUT_TO_loads(n) CUT(n, REALS_MASK)
-#define CUT_TO_streaks(n) CUT(n, REALS_MASK)
-#define CUT_TO_handshakes(n) CUT(n, HANDSHAKES - 1)
-#define CUT_TO_conns(n) CUT(n, CONN_MASK)
-#define CUT_TO_clients6(n) CUT(n, CLIENT6_MASK)
-#define CUT_TO_presence(n) CUT(n, PRESENCE_MASK)
-#define CUT_TO_way_flags(n) CUT(n, WAY_FLAGS_MASK)
-#define CUT_TO_block_flags(n) CUT(n, BLOCK_WORDS - 1)
-#define CUT_TO_embryos(n) CUT(n, EMBRYO_MASK)
-#define CUT_TO_embryos6(n) CUT(n, EMBRYO6_MASK)
-#define CUT_TO_owns(n) CUT(n, OWN_MASK)
-#define CUT_TO_locks(n) CUT(n, LOCK_MASK)
-#define CUT_TO_sources(n) CUT(n, SOURCE_MASK)
-#define CUT_TO_given_ports(n) CUT(n, GIVEN_MASK)
-#define CUT_TO_given_embryos(n) CUT(n, GIVEN_EMBRYO_MASK)
-#define CUT_TO_local_ports(n) CUT(n, LOCAL_MASK)
-#define CUT_TO_proxied_ports(n) CUT(n, LOCAL_MASK)
-#define CUT_TO_local_addresses(n) ((__u64)(n) & (LOCALS - 1))
-#define CUT_TO_busy_marks(n) CUT(n, OWN_SLOTS - 1)
-#define CUT_TO_used_hops(n) CUT(n, USED_HOPS - 1)
-#define CUT_TO_devices(n) ((__u64)(n) & (DEVICES - 1))
+#define MASK_INDEX_service_table(n) MASK_INDEX(n, SERVICE_MASK)
+#define MASK_INDEX_nat_table(n) MASK_INDEX(n, NAT_MASK)
+#define MASK_INDEX_services(n) MASK_INDEX(n, SERVICES_MASK)
+#define MASK_INDEX_drops(n) MASK_INDEX(n, SERVICES_MASK)
+#define MASK_INDEX_pool(n) MASK_INDEX(n, POOL_MASK)
+#define MASK_INDEX_reals(n) MASK_INDEX(n, REALS_MASK)
+#define MASK_INDEX_tunnels(n) MASK_INDEX(n, REALS_MASK)
+#define MASK_INDEX_loads(n) MASK_INDEX(n, REALS_MASK)
+#define MASK_INDEX_streaks(n) MASK_INDEX(n, REALS_MASK)
+#define MASK_INDEX_handshakes(n) MASK_INDEX(n, HANDSHAKES - 1)
+#define MASK_INDEX_conns(n) MASK_INDEX(n, CONN_MASK)
+#define MASK_INDEX_clients6(n) MASK_INDEX(n, CLIENT6_MASK)
+#define MASK_INDEX_presence(n) MASK_INDEX(n, PRESENCE_MASK)
+#define MASK_INDEX_way_flags(n) MASK_INDEX(n, WAY_FLAGS_MASK)
+#define MASK_INDEX_block_flags(n) MASK_INDEX(n, BLOCK_WORDS - 1)
+#define MASK_INDEX_embryos(n) MASK_INDEX(n, EMBRYO_MASK)
+#define MASK_INDEX_embryos6(n) MASK_INDEX(n, EMBRYO6_MASK)
+#define MASK_INDEX_owns(n) MASK_INDEX(n, OWN_MASK)
+#define MASK_INDEX_locks(n) MASK_INDEX(n, LOCK_MASK)
+#define MASK_INDEX_sources(n) MASK_INDEX(n, SOURCE_MASK)
+#define MASK_INDEX_given_ports(n) MASK_INDEX(n, GIVEN_MASK)
+#define MASK_INDEX_given_embryos(n) MASK_INDEX(n, GIVEN_EMBRYO_MASK)
+#define MASK_INDEX_local_ports(n) MASK_INDEX(n, LOCAL_MASK)
+#define MASK_INDEX_proxied_ports(n) MASK_INDEX(n, LOCAL_MASK)
+#define MASK_INDEX_local_addresses(n) ((__u64)(n) & (MAX_LOCAL_ADDRS - 1))
+#define MASK_INDEX_busy_marks(n) MASK_INDEX(n, PERCPU_SLOTS - 1)
+#define MASK_INDEX_used_hops(n) MASK_INDEX(n, USED_HOPS - 1)
+#define MASK_INDEX_devices(n) ((__u64)(n) & (DEVICES - 1))
 
 #define PERCPU_MAP(name, value_type, entries)                                                     \
 	struct {                                                                                   \
@@ -177,18 +177,18 @@ const __u32 way_flags_mask = WAY_FLAGS_MASK;
  * as a program may refer to 64 at most (StackTest). Each load has its own, so it holds nothing for another program.
  */
 enum scratch_slot {
-	SCRATCH_OPENING,
-	SCRATCH_PICK,
-	SCRATCH_LEAST,
+	SCRATCH_CONN_REQUEST,
+	SCRATCH_SCHED_REQUEST,
+	SCRATCH_LEAST_SEARCH,
 	SCRATCH_HEADERS,
 	SCRATCH_NAT_LOOKUP,
 	SCRATCH_ENDPOINT,
 	SCRATCH_FIB,
 	SCRATCH_RULE_INPUT,
-	SCRATCH_FIRST,
-	SCRATCH_SEGMENT,
+	SCRATCH_FRAG,
+	SCRATCH_TCP_ADJUST,
 	SCRATCH_ICMP_FLOW,
-	SCRATCH_CROSSING,
+	SCRATCH_XLAT,
 	SCRATCH_SLOTS,
 };
 
@@ -197,45 +197,46 @@ struct scratch {
 };
 PERCPU_MAP(scratch, struct scratch, SCRATCH_SLOTS);
 
-#define SCRATCH(slot, type)                                                                        \
-	({                                                                                         \
-		_Static_assert(sizeof(type) <= sizeof(struct scratch), "it needs a map of its own"); \
-		__u32 slot_ = slot;                                                                \
-		(type *)bpf_map_lookup_elem(&scratch, &slot_);                                     \
+#define SCRATCH(slot, type)                                            \
+	({                                                             \
+		_Static_assert(sizeof(type) <= sizeof(struct scratch), \
+			       "it needs a map of its own");           \
+		__u32 slot_ = slot;                                    \
+		(type *)bpf_map_lookup_elem(&scratch, &slot_);         \
 	})
 
 /* bucket number -> four services; Java. Two buckets by two hashes; a power of two of them. */
-TABLE(service_table, struct service_bucket);
+DEFINE_TABLE(service_table, struct service_bucket);
 
 /* bucket number -> four NAT servers, by which replies are recognised; Java. */
-TABLE(nat_table, struct service_bucket);
+DEFINE_TABLE(nat_table, struct service_bucket);
 
-/* service number -> its rings; Java, but ring.next which the picking programs count up. */
-TABLE(services, struct service);
+/* service number -> its rings; Java, but sched_ring.cursor which the picking programs count up. */
+DEFINE_TABLE(services, struct service);
 
-/* service number -> its packets that were dropped, by verdict, and see count_completed(); programs, by atomics. */
+/* service number -> its packets that were dropped, by verdict, and see stats_count_handshake(); programs, by atomics. */
 struct drops {
 	__u64 packets[VERDICT_COUNT];
 };
-TABLE(drops, struct drops);
+DEFINE_TABLE(drops, struct drops);
 
 /* line number -> 16 picks, that is numbers of reals; Java. */
-TABLE(pool, struct pool_line);
+DEFINE_TABLE(pool, struct pool_line);
 
 /* real number -> address and next hop; Java. */
-TABLE(reals, struct real);
+DEFINE_TABLE(reals, struct real);
 
 /* real number -> how its packets are wrapped; Java. */
-TABLE(tunnels, struct tunnel);
+DEFINE_TABLE(tunnels, struct tunnel);
 
 /* real number -> connections now; programs and Java's sweep, by atomics. */
-TABLE(loads, struct load);
+DEFINE_TABLE(loads, struct real_load);
 
 /* real number -> how its handshakes go; programs, and Java takes the counts. */
-TABLE(streaks, struct streak);
+DEFINE_TABLE(streaks, struct handshake_stats);
 
 /* hash of a flow -> its handshake; programs. */
-TABLE_OF(handshakes, struct handshake, HANDSHAKES);
+DEFINE_SIZED_TABLE(handshakes, struct handshake, HANDSHAKES);
 
 /* Words that wake Java: enum signal. One page of the largest size. */
 struct {
@@ -247,17 +248,17 @@ struct {
  * processor * (real_mask + 1) + real number -> totals; programs, each on its own processor. No
  * server has the number 0: there Java keeps the fast path's packets of servers that are gone.
  */
-TABLE_OF(traffic, struct traffic, 32);
+DEFINE_SIZED_TABLE(traffic, struct traffic, 32);
 
 /* Which packets carry a firewall mark; Java. */
-ARRAY_MAP(rules, struct rule, RULES, BPF_F_MMAPABLE);
+ARRAY_MAP(rules, struct mark_rule, MAX_MARK_RULES, BPF_F_MMAPABLE);
 
 /* lblc, lblcr: a destination's servers; programs. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 16384);
-	__type(key, struct place_key);
-	__type(value, struct place);
+	__type(key, struct lblc_key);
+	__type(value, struct lblc_entry);
 } places SEC(".maps");
 
 /* key of a template -> the call it is of; programs. Only for those who list templates. */
@@ -265,7 +266,7 @@ struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 4096);
 	__type(key, __u64);
-	__type(value, struct call);
+	__type(value, struct sip_call_id);
 } calls SEC(".maps");
 
 /* 0 -> which packets are traced; Java, except the count. The newest TRACE_RECORDS of them; programs. */
@@ -273,17 +274,17 @@ ARRAY_MAP(watches, struct trace_filter, 1, BPF_F_MMAPABLE);
 ARRAY_MAP(sights, struct trace_record, TRACE_RECORDS, BPF_F_MMAPABLE);
 
 /* 0 -> who gets records, and how many there have been; Java and programs. */
-ARRAY_MAP(recording, struct recording, 1, BPF_F_MMAPABLE);
+ARRAY_MAP(recording, struct sync_state, 1, BPF_F_MMAPABLE);
 
-static __always_inline struct recording *recording_space(void)
+static __always_inline struct sync_state *sync_state_get(void)
 {
-	__u32 first = 0;
+	__u32 zero = 0;
 
-	return bpf_map_lookup_elem(&recording, &first);
+	return bpf_map_lookup_elem(&recording, &zero);
 }
 
 /* hash of a flow without an entry -> when it was first seen; programs. */
-ARRAY_MAP(sightings, struct sighting_set, SIGHTING_SETS, BPF_F_MMAPABLE);
+ARRAY_MAP(sightings, struct first_seen_set, FIRST_SEEN_SETS, BPF_F_MMAPABLE);
 
 /* 0: IPv4, 1: IPv6 -> who is behind the default route; Java. */
 ARRAY_MAP(default_routes, struct default_route, 2, BPF_F_MMAPABLE);
@@ -307,64 +308,64 @@ struct {
 } blocks SEC(".maps");
 
 /* hash of a service and a client -> its token bucket; programs. */
-ARRAY_MAP(client_buckets, struct bucket_set, BUCKET_SETS, BPF_F_MMAPABLE);
+ARRAY_MAP(client_buckets, struct token_bucket_set, TOKEN_BUCKET_SETS, BPF_F_MMAPABLE);
 
 /* verdict, or VERDICT_COUNT + event -> packets; programs. */
 PERCPU_MAP(counters, __u64, VERDICT_COUNT + EVENT_COUNT);
 
 /* set number -> four connections; programs, and Java's sweep. A power of two of them. */
-TABLE(conns, struct conn_set);
+DEFINE_TABLE(conns, struct conn_set);
 
 /* way / 64, and way / BLOCK_WAYS / 64 -> what has changed in conns; programs set bits, Java clears them. */
-TABLE(way_flags, struct way_flags);
-TABLE_OF(block_flags, __u64, BLOCK_WORDS);
+DEFINE_TABLE(way_flags, struct way_flags);
+DEFINE_SIZED_TABLE(block_flags, __u64, BLOCK_WORDS);
 
 /* set number -> four connections that have only shown a SYN; programs, and Java's sweep. */
-TABLE(embryos, struct conn_set);
+DEFINE_TABLE(embryos, struct conn_set);
 
 /* datagram -> where its first fragment went; programs. */
-#define DATAGRAMS 16384
+#define MAX_FRAG_ENTRIES 16384
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
-	__uint(max_entries, DATAGRAMS);
-	__type(key, struct datagram);
-	__type(value, struct trail);
+	__uint(max_entries, MAX_FRAG_ENTRIES);
+	__type(key, struct frag_key);
+	__type(value, struct frag_entry);
 } fragments SEC(".maps");
 
 /* set number -> the IPv6 clients of its connections; who has locked the key. Small until a service needs them. */
-TABLE(clients6, struct client_set);
-TABLE(embryos6, struct client_set);
+DEFINE_TABLE(clients6, struct client_set);
+DEFINE_TABLE(embryos6, struct client_set);
 
 /* hash of a connection's key -> 1 while somebody opens it; programs. */
-TABLE(locks, struct lock);
+DEFINE_TABLE(locks, struct conn_lock);
 
-/* processor * OWN_SLOTS + slot -> include/busy.h; programs, each on its own processor, and Java. */
-TABLE(owns, struct own);
+/* processor * PERCPU_SLOTS + slot -> include/percpu.h; programs, each on its own processor, and Java. */
+DEFINE_TABLE(owns, struct percpu_slot);
 
 /* slot -> the same; programs. */
-TABLE_OF(busy_marks, struct busy_mark, OWN_SLOTS);
+DEFINE_SIZED_TABLE(busy_marks, struct busy_mark, PERCPU_SLOTS);
 
 /* Full NAT; these are small until a server needs it. Real number -> what it sees of its clients; Java, but next. */
-TABLE(sources, struct source);
+DEFINE_TABLE(sources, struct fnat_source);
 
 /* Set number -> the ports of its connections; who has locked their keys. */
-TABLE(given_ports, struct given_set);
-TABLE(given_embryos, struct given_set);
+DEFINE_TABLE(given_ports, struct conn_lport_set);
+DEFINE_TABLE(given_embryos, struct conn_lport_set);
 
 /* Hash of server and local address, plus the port -> whose it is; programs. */
-TABLE(local_ports, struct local_port);
+DEFINE_TABLE(local_ports, struct local_port);
 
 /* The same number -> what the SYN proxy needs of it; programs. */
-TABLE(proxied_ports, struct proxied_port);
+DEFINE_TABLE(proxied_ports, struct synproxy_port);
 
 /* Number -> an address of ours that servers see; Java. */
-TABLE_OF(local_addresses, struct address, LOCALS);
+DEFINE_SIZED_TABLE(local_addresses, struct address, MAX_LOCAL_ADDRS);
 
 /* hash of a next hop -> 1: something was sent to it; programs (include/hook.h), and Java clears it. */
-TABLE_OF(used_hops, __u64, USED_HOPS);
+DEFINE_SIZED_TABLE(used_hops, __u64, USED_HOPS);
 
 /* ifindex % DEVICES -> the device's MAC; Java. */
-TABLE_OF(devices, struct device, DEVICES);
+DEFINE_SIZED_TABLE(devices, struct device, DEVICES);
 
 /*
  * 0 -> lines of text that say how to read connections from the other maps; Java (TableDescription.java).
@@ -378,44 +379,44 @@ ARRAY_MAP(portrait, struct table_description, 1, BPF_F_MMAPABLE);
 /* One global instead of a map with one entry: reading it costs a load. Java. */
 volatile struct config config SEC(".data.config");
 
-#define READ(x) (*(volatile __typeof__(x) *)&(x))
+#define READ_ONCE(x) (*(volatile __typeof__(x) *)&(x))
 
 /* So many processors have rows of their own: at least those that were online when the tables were made. */
-static __always_inline __u32 processors(void)
+static __always_inline __u32 cpu_count(void)
 {
-	return BAKED(processor_mask) + 1;
+	return LOAD_TIME_CONST(processor_mask) + 1;
 }
 
-static __always_inline __u64 my_processor(void)
+static __always_inline __u64 cpu_current(void)
 {
 	/* The helper as it is, without the conversion to 32 bits. */
-	__u64 (*processor)(void) = (void *)BPF_FUNC_get_smp_processor_id;
+	__u64 (*get_cpu)(void) = (void *)BPF_FUNC_get_smp_processor_id;
 
-	return processor();
+	return get_cpu();
 }
 
 /* Processors that were added later share one more row of the totals, by atomics, and have no slots in `owns`. */
-static __always_inline int is_hot_plugged(__u32 processor)
+static __always_inline int cpu_is_hot_plugged(__u32 cpu)
 {
-	return __builtin_expect(processor > BAKED(processor_mask), 0);
+	return __builtin_expect(cpu > LOAD_TIME_CONST(processor_mask), 0);
 }
 
 /* The beginning of a row of the totals: in bytes, or in entries of an array. */
-static __always_inline __u64 row_at(__u64 row)
+static __always_inline __u64 stats_row_offset(__u64 row)
 {
 #ifdef SMALL_VALUES
-	return row * (BAKED(real_mask) + 1);
+	return row * (LOAD_TIME_CONST(real_mask) + 1);
 #else
-	return TIMES(row, TRAFFIC_ROW);
+	return MULTIPLY_CONST(row, TRAFFIC_ROW);
 #endif
 }
 
 #ifdef SMALL_VALUES
-#define TRAFFIC_AT(row, number) AT_CUT(traffic, (row) + (number))
+#define stats_traffic_at(row, index) TABLE_AT_MASKED(traffic, (row) + (index))
 #else
-static __always_inline struct traffic *TRAFFIC_AT(__u64 row, __u64 number)
+static __always_inline struct traffic *stats_traffic_at(__u64 row, __u64 index)
 {
-	struct traffic *at = (struct traffic *)((void *)&traffic + row) + number;
+	struct traffic *at = (struct traffic *)((void *)&traffic + row) + index;
 
 	if (!at)
 		__builtin_unreachable();
@@ -424,84 +425,84 @@ static __always_inline struct traffic *TRAFFIC_AT(__u64 row, __u64 number)
 #endif
 
 /* In these two, number is cut to the table's size. */
-#define OWN_TRAFFIC(processor, number) TRAFFIC_AT(row_at(CUT(processor, PROCESSOR_MASK)), number)
-#define SHARED_TRAFFIC(number) TRAFFIC_AT(row_at(processors()), number)
+#define PERCPU_TRAFFIC(cpu, index) stats_traffic_at(stats_row_offset(MASK_INDEX(cpu, PROCESSOR_MASK)), index)
+#define SHARED_TRAFFIC(index) stats_traffic_at(stats_row_offset(cpu_count()), index)
 
 /* Adds a packet to two fields of a server's totals; 0: there are none. */
-#define ADD_PACKET(number, packets, bytes, length)                                                 \
-	({                                                                                         \
-		__u64 processor_ = my_processor();                                                 \
-		struct traffic *total_;                                                            \
-		if (is_hot_plugged(processor_)) {                                                  \
-			total_ = SHARED_TRAFFIC(number);                                           \
-			if (total_) {                                                              \
-				(void)__sync_fetch_and_add(&total_->packets, 1);                   \
-				(void)__sync_fetch_and_add(&total_->bytes, length);                \
-			}                                                                          \
-		} else {                                                                           \
-			total_ = OWN_TRAFFIC(processor_, number);                                  \
-			if (total_) {                                                              \
-				total_->packets += 1;                                              \
-				total_->bytes += length;                                           \
-			}                                                                          \
-		}                                                                                  \
-		total_ != 0;                                                                       \
+#define STATS_ADD_PACKET(index, packets, bytes, length)                             \
+	({                                                                          \
+		__u64 cpu_ = cpu_current();                                         \
+		struct traffic *total_;                                             \
+		if (cpu_is_hot_plugged(cpu_)) {                                     \
+			total_ = SHARED_TRAFFIC(index);                             \
+			if (total_) {                                               \
+				(void)__sync_fetch_and_add(&total_->packets, 1);    \
+				(void)__sync_fetch_and_add(&total_->bytes, length); \
+			}                                                           \
+		} else {                                                            \
+			total_ = PERCPU_TRAFFIC(cpu_, index);                       \
+			if (total_) {                                               \
+				total_->packets += 1;                               \
+				total_->bytes += length;                            \
+			}                                                           \
+		}                                                                   \
+		total_ != NULL;                                                     \
 	})
 
-/* Counts a packet on the fast path. number: cut to the table's size. */
-static __always_inline int count_fast_packet(__u64 number, __u64 length)
+/* Counts a packet on the fast path. real_idx: cut to the table's size. */
+static __always_inline int stats_count_fast_packet(__u64 real_idx, __u64 length)
 {
-	return ADD_PACKET(number, fast_packets, bytes, length);
+	return STATS_ADD_PACKET(real_idx, fast_packets, bytes, length);
 }
 
 /* Counts any other packet to a server. */
-static __always_inline int count_in(__u32 real, __u64 length)
+static __always_inline int stats_count_in(__u32 real_idx, __u64 length)
 {
-	return ADD_PACKET(CUT_TO_reals(real), packets, bytes, length);
+	return STATS_ADD_PACKET(MASK_INDEX_reals(real_idx), packets, bytes, length);
 }
 
 /* Counts a packet from a server. */
-static __always_inline int count_out(__u32 real, __u64 length)
+static __always_inline int stats_count_out(__u32 real_idx, __u64 length)
 {
-	return ADD_PACKET(CUT_TO_reals(real), out_packets, out_bytes, length);
+	return STATS_ADD_PACKET(MASK_INDEX_reals(real_idx), out_packets, out_bytes, length);
 }
 
 /* Counts a connection to a server; returns how many this processor's row has. */
-static __always_inline __u64 count_connection(__u32 real)
+static __always_inline __u64 stats_count_connection(__u32 real_idx)
 {
-	__u64 processor = my_processor();
+	__u64 cpu = cpu_current();
 	struct traffic *total;
 
-	if (is_hot_plugged(processor)) {
-		total = SHARED_TRAFFIC(CUT_TO_reals(real));
+	if (cpu_is_hot_plugged(cpu)) {
+		total = SHARED_TRAFFIC(MASK_INDEX_reals(real_idx));
 		return total ? __sync_fetch_and_add(&total->connections, 1) + 1 : 0;
 	}
-	total = OWN_TRAFFIC(processor, CUT_TO_reals(real));
+	total = PERCPU_TRAFFIC(cpu, MASK_INDEX_reals(real_idx));
 	return total ? ++total->connections : 0;
 }
 
-static __always_inline void count(__u32 index)
+static __always_inline void stats_count(__u32 index)
 {
 	__u64 *n = bpf_map_lookup_elem(&counters, &index);
 
-	if (n && !ASKS)
+	if (n && !DRY_RUN)
 		*n += 1;
 }
 
-static __always_inline void count_event(enum event event)
+static __always_inline void stats_count_event(enum event event)
 {
-	count(VERDICT_COUNT + event);
+	stats_count(VERDICT_COUNT + event);
 }
 
-#if !ASKS
-#define WRITE(x, v) (*(volatile __typeof__(x) *)&(x) = (v))
+#if !DRY_RUN
+#define WRITE_ONCE(x, v) (*(volatile __typeof__(x) *)&(x) = (v))
 #endif
 
 /* A write takes the cache line from all other processors, even if it changes nothing. */
-#define WRITE_IF_OTHER(x, v)                                                                       \
-	({                                                                                         \
-		if (READ(x) != (v))                                                                \
-			WRITE(x, v);                                                               \
+#define WRITE_IF_CHANGED(x, v)            \
+	({                                \
+		if (READ_ONCE(x) != (v))  \
+			WRITE_ONCE(x, v); \
 	})
 
 #endif

@@ -4,15 +4,15 @@
 #define SLUICE_RECORD_TYPES_H
 
 /* A key of SipHash. */
-struct secret {
+struct siphash_key {
 	__u64 word[2];
 };
 
-#define RECIPIENTS 16
+#define MAX_RECIPIENTS 16
 
 /* A director that has asked for records. */
-struct recipient {
-	struct secret key;
+struct sync_recipient {
+	struct siphash_key key;
 	__u64 channel;
 	__u64 clock; /* added to CLOCK_MONOTONIC, it gives the channel's */
 	struct address address;
@@ -23,46 +23,46 @@ struct recipient {
 };
 
 /* Times are jiffies; 0: never. Programs write the first cache line, Java the rest. */
-struct recording {
-	__u32 begun;	  /* the period that is counted */
+struct sync_state {
+	__u32 period_start;	  /* the period that is counted */
 	__u32 handshakes; /* in it */
 	__u32 paused_at;  /* when there were last too many */
 	__u32 spare[13];
-	__u32 entered_at; /* when a peer's handshake was last entered */
+	__u32 peer_handshake_at; /* when a peer's handshake was last entered */
 	__u32 ended_at;	  /* when Java last ended connections */
 	__u32 recipients;
 	__u16 cookie_keys;   /* a bit for each that is valid */
 	__u16 cookie_signer; /* which of them new cookies get */
 	__u64 cookie_clock;  /* added to CLOCK_MONOTONIC, it gives the wall clock */
-	struct secret cookie_key[2];
-	struct recipient recipient[RECIPIENTS];
+	struct siphash_key cookie_key[2];
+	struct sync_recipient recipient[MAX_RECIPIENTS];
 };
 
-/* A connection whose record is due. Words, as it also travels in a frame: handover.h */
-struct due_record {
+/* A connection whose record is due. Words, as it also travels in a frame: xdp_to_tc.h */
+struct pending_record {
 	__u32 key[2];
 	struct address client;	     /* IPv6 only */
 	struct virtual_endpoint vip; /* if answered */
-	__u32 answered;
+	__u32 server_accepted;
 };
 
 /* Per CPU. */
-struct due_records {
-	struct due_record due;
+struct pending_record_state {
+	struct pending_record pending;
 	__u64 handshakes;
 };
 
 /* The first segment of a connection without an entry. */
-struct sighting {
+struct first_seen {
 	__u32 tag;
-	__u32 since; /* jiffies; 0: the slot is free */
+	__u32 seen_at; /* jiffies; 0: the slot is free */
 };
 
-struct sighting_set {
-	struct sighting way[WAYS];
+struct first_seen_set {
+	struct first_seen way[WAYS];
 };
 
-#define SIGHTING_SETS 4096
+#define FIRST_SEEN_SETS 4096
 
 enum record_kind {
 	RECORD_PROBE = 0,
@@ -79,7 +79,7 @@ enum record_kind {
  */
 struct record {
 	__u64 signature; /* of all from `channel` on */
-	__u16 offloaded; /* at the place of TCP's checksum: address_record() */
+	__u16 offloaded; /* at the place of TCP's checksum: record_write_headers() */
 	__u16 unused[3];
 	__u64 channel;
 	__u64 nanos;
@@ -88,8 +88,8 @@ struct record {
 	__u8 method;
 	__u8 family;
 	__u8 server_family;
-	__u8 proxied; /* the state in struct proxied_port */
-	__u16 told;   /* TOLD_…, and the header's length */
+	__u8 proxied; /* the state in struct synproxy_port */
+	__u16 told;   /* DELIVERY_BIT_…, and the header's length */
 	struct address client;
 	struct address vip;
 	struct address server;
@@ -101,7 +101,7 @@ struct record {
 	__u16 port_at_server;
 	__u16 processor; /* that has sent it */
 	__u32 mark;
-	/* As in struct local_port and struct proxied_port. */
+	/* As in struct local_port and struct synproxy_port. */
 	__u32 sequence;
 	__u32 stamp;
 	__u32 answer;

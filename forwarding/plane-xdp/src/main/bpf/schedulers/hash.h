@@ -9,7 +9,7 @@
 #define SLUICE_HASH_H
 
 #include "../include/siphash.h"
-#include "pick.h"
+#include "common.h"
 
 #define MH_KEY 2654435761ULL
 
@@ -17,96 +17,100 @@
 static __always_inline __u32 siphash_word(__u32 word, __u64 key)
 {
 	__u64 message = 4ULL << 56 | word;
-	struct sip s = sip_begin(key, key);
+	struct siphash_state s = siphash_init(key, key);
 
 	s.v3 ^= message;
-	sip_round(&s);
+	siphash_round(&s);
 	s.v0 ^= message;
 	s.v2 ^= 0xff;
-	sip_round(&s);
-	sip_round(&s);
-	sip_round(&s);
+	siphash_round(&s);
+	siphash_round(&s);
+	siphash_round(&s);
 	return (__u32)(s.v0 ^ s.v1 ^ s.v2 ^ s.v3);
 }
 
-struct slots {
+struct hash_search {
 	__u32 value;  /* what is hashed */
 	__u32 offset; /* of the next attempt */
 	__u32 end;
 	__u32 base;
 	__u32 count;
 	__u32 policy;
-	__u32 first; /* the slot of the first attempt */
-	__u32 found;
+	__u32 first_slot; /* the slot of the first attempt */
+	__u32 found_idx;
 };
 
-static __always_inline __u32 slot_of(struct slots *s, __u32 offset)
+static __always_inline __u32 sched_hash_slot(struct hash_search *search, __u32 offset)
 {
-	if ((s->policy & POLICY_MASK) == POLICY_MH)
-		return siphash_word(offset + s->value, MH_KEY) % s->count;
-	return (offset + (s->value * 0x61c88647U >> 24)) % s->count;
+	if ((search->policy & POLICY_MASK) == POLICY_MH)
+		return siphash_word(offset + search->value, MH_KEY) % search->count;
+	return (offset + (search->value * 0x61c88647U >> 24)) % search->count;
 }
 
-static __always_inline __u32 usable_at(struct slots *s, __u32 slot)
+static __always_inline __u32 sched_hash_usable_real(struct hash_search *search, __u32 slot)
 {
-	struct candidate c;
+	struct sched_candidate cand;
 
-	look_at(&c, pool_at(s->base + slot), 0, 1);
-	return c.weight ? c.number : 0;
+	sched_read_candidate(&cand, sched_pool_at(search->base + slot), 0, 1);
+	return cand.weight ? cand.real_idx : 0;
 }
 
-static __always_inline int is_lost_at(struct slots *s, __u32 slot)
+static __always_inline int sched_hash_is_lost(struct hash_search *search, __u32 slot)
 {
-	struct real *real = AT(reals, pool_at(s->base + slot));
+	struct real *real = TABLE_AT(reals, sched_pool_at(search->base + slot));
 
 	return real && real->flags & (REAL_LOST | REAL_DRAINED);
 }
 
 /* The next attempt of the fallback. Not static, so that it is verified once, and not for each of them. */
-__noinline int next_slot(struct slots *s)
+__noinline int sched_hash_probe(struct hash_search *search)
 {
-	if (!s || !s->count)
+	if (!search || !search->count)
 		return 0;
-	return usable_at(s, slot_of(s, (s->offset + s->first) % s->count));
+	return sched_hash_usable_real(
+		search,
+		sched_hash_slot(search, (search->offset + search->first_slot) % search->count));
 }
 
 /* So many attempts as a line has; 0 when a server is found or all were tried. */
-__noinline int next_slots(struct slots *s)
+__noinline int sched_hash_probe_line(struct hash_search *search)
 {
-	if (!s)
+	if (!search)
 		return 0;
 #pragma nounroll
 	for (int i = 0; i < POOL_LINE; i++) {
-		if (s->offset >= s->end)
+		if (search->offset >= search->end)
 			return 0;
-		s->found = next_slot(s);
-		s->offset++;
-		if (s->found)
+		search->found_idx = sched_hash_probe(search);
+		search->offset++;
+		if (search->found_idx)
 			return 0;
 	}
 	return 1;
 }
 
-__noinline int choose_hash(struct pick *p)
+__noinline int sched_hash(struct sched_request *sched)
 {
-	struct slots s = {};
+	struct hash_search search = {};
 
-	if (!p || !p->count)
+	if (!sched || !sched->count)
 		return -VERDICT_BROKEN;
-	s.value = (p->policy & POLICY_MASK) == POLICY_DH ? p->destination : p->client;
-	if (p->policy & POLICY_PORT)
-		s.value += p->client_port;
-	s.base = p->base;
-	s.count = p->count;
-	s.end = p->count;
-	s.policy = p->policy;
-	s.first = slot_of(&s, 0);
-	s.found = usable_at(&s, s.first);
-	if (!s.found && (p->policy & POLICY_FALLBACK || is_lost_at(&s, s.first)))
-		for (int i = 0; i < LINES_AT_MOST; i++)
-			if (!next_slots(&s))
+	search.value =
+		(sched->policy & POLICY_MASK) == POLICY_DH ? sched->destination : sched->client;
+	if (sched->policy & POLICY_PORT)
+		search.value += sched->client_port;
+	search.base = sched->base;
+	search.count = sched->count;
+	search.end = sched->count;
+	search.policy = sched->policy;
+	search.first_slot = sched_hash_slot(&search, 0);
+	search.found_idx = sched_hash_usable_real(&search, search.first_slot);
+	if (!search.found_idx &&
+	    (sched->policy & POLICY_FALLBACK || sched_hash_is_lost(&search, search.first_slot)))
+		for (int i = 0; i < MAX_POOL_LINES; i++)
+			if (!sched_hash_probe_line(&search))
 				break;
-	return s.found ? (int)s.found : -VERDICT_NO_SERVER;
+	return search.found_idx ? (int)search.found_idx : -VERDICT_NO_SERVER;
 }
 
 #endif

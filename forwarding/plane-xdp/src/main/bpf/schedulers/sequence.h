@@ -3,23 +3,24 @@
 #ifndef SLUICE_SEQUENCE_H
 #define SLUICE_SEQUENCE_H
 
-#include "pick.h"
+#include "common.h"
 
-static __always_inline int pick_of_turn(struct ring *ring, __u64 turn)
+static __always_inline int sched_sequence_at(struct sched_ring *ring, __u64 cursor)
 {
-	if (turn >= ring->preamble)
-		turn = ring->preamble + (turn - ring->preamble) % ring->period;
-	return pool_at(ring->base + (__u32)turn);
+	if (cursor >= ring->preamble)
+		cursor = ring->preamble + (cursor - ring->preamble) % ring->period;
+	return sched_pool_at(ring->base + (__u32)cursor);
 }
 
-static __always_inline int choose_next(struct ring *ring, struct pick *p)
+static __always_inline int sched_sequence(struct sched_ring *ring, struct sched_request *sched)
 {
-	struct own *own = own_turn(p);
+	struct percpu_slot *pcpu = sched_percpu_cursor(sched);
 
-	if (!is_busy_slot(own))
-		return pick_of_turn(ring, __sync_fetch_and_add(&ring->next, 1));
+	if (!percpu_is_busy(pcpu))
+		return sched_sequence_at(ring, __sync_fetch_and_add(&ring->cursor, 1));
 	/* Processors that began at the same turn would all choose the same server at once. */
-	return pick_of_turn(ring, ring->preamble + bpf_get_smp_processor_id() * 0x9e3779b1U + own->value++);
+	return sched_sequence_at(ring, ring->preamble + bpf_get_smp_processor_id() * 0x9e3779b1U +
+					       pcpu->cursor++);
 }
 
 #endif

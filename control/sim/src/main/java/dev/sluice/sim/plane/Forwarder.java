@@ -11,7 +11,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way of a packet from its service to a server: {@code stages/connection.h} of the eBPF plane.
+ * The way of a packet from its service to a server: {@code datapath/conn/connection.h} of the eBPF
+ * plane.
  */
 final class Forwarder {
   private static final Verdict DROPPED = new Verdict.Dropped();

@@ -240,7 +240,8 @@ final class MemoryConnections implements ConnectionStore {
       if (halfOpen && here != null && here.state.active() && !here.isHalfOpen()) {
         continue;
       }
-      // As is_opening() of stages/migrate.h: a SYN-ACK's record counts before or after a scan.
+      // As migrate_merge_handshake() of datapath/sync/migrate.h: a SYN-ACK's record counts before
+      // or after a scan.
       if (halfOpen && here != null && here.isHalfOpen() && here.server == server) {
         here.seen = Math.max(here.seen, seen);
         if (c.state() == ConnectionState.SYNACK) {

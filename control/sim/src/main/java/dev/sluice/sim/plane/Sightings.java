@@ -3,7 +3,10 @@ package dev.sluice.sim.plane;
 import java.util.HashMap;
 import java.util.Map;
 
-/** When unknown TCP connections were first seen: {@code stages/unknown.h} of the eBPF plane. */
+/**
+ * When unknown TCP connections were first seen: {@code datapath/sync/sync_wait.h} of the eBPF
+ * plane.
+ */
 final class Sightings {
   private static final long WAIT_NANOS = 2 * Entry.SETTLE_NANOS;
 

@@ -65,7 +65,7 @@ public final class ConnectionRecord {
     };
   }
 
-  /** The whole record that {@code shorten_record} of the BPF programs has shortened. */
+  /** The whole record that {@code record_shorten} of the BPF programs has shortened. */
   private static ByteBuffer expand(ByteBuffer from) {
     return ByteBuffer.allocate(BYTES)
         .order(LITTLE_ENDIAN)

@@ -133,7 +133,7 @@ public final class DetachedPlane implements AutoCloseable {
         List.of(maps.connections, maps.embryos, maps.presence, maps.loads, maps.owns)) {
       table.fill((byte) 0);
     }
-    maps.config.set(JAVA_LONG, Layout.Config.SPILLED, 0);
+    maps.config.set(JAVA_LONG, Layout.Config.OVERFLOW, 0);
     maps.drawFactors();
   }
 

@@ -7,7 +7,7 @@ import dev.sluice.linux.bpf.BpfMap;
 import dev.sluice.linux.bpf.BpfObject;
 import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.linux.bpf.BpfSpec;
-import dev.sluice.plane.xdp.PacketSenderLayout.Ends;
+import dev.sluice.plane.xdp.PacketSenderLayout.FrameTuple;
 import dev.sluice.plane.xdp.PacketSenderLayout.Plan;
 import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.maps.BpfObjects;
@@ -154,15 +154,18 @@ public final class PacketSender implements AutoCloseable {
 
   /** Sends requests of IPv4, and records how each client's leaves for its server. */
   public void record(BpfProgram to, int packets) {
-    plan.set(JAVA_INT, Plan.ANSWERS, PacketSenderLayout.PLAN_RECORDS);
+    plan.set(JAVA_INT, Plan.REPLIES, PacketSenderLayout.PLAN_RECORDS);
     double _ = send(to, 2 * packets); // every other turn records
-    plan.set(JAVA_INT, Plan.ANSWERS, 0);
+    plan.set(JAVA_INT, Plan.REPLIES, 0);
   }
 
   /** The sequence number with which this client's recorded request left. */
   public int recordedSequence(int client) {
     return Integer.reverseBytes(
-        object.map("recorded").mmap().get(JAVA_INT, (long) client * Ends.SIZE + Ends.SEQUENCE));
+        object
+            .map("recorded")
+            .mmap()
+            .get(JAVA_INT, (long) client * FrameTuple.SIZE + FrameTuple.SEQUENCE));
   }
 
   /**
@@ -171,7 +174,7 @@ public final class PacketSender implements AutoCloseable {
    */
   public void replies(byte[] bytes) {
     write(bytes, Traffic.REPLIES);
-    plan.set(JAVA_INT, Plan.ANSWERS, PacketSenderLayout.PLAN_REPLIES);
+    plan.set(JAVA_INT, Plan.REPLIES, PacketSenderLayout.PLAN_REPLIES);
   }
 
   /** While stopped, a run sends nothing, and so ends soon. Any thread may call it. */
@@ -211,12 +214,15 @@ public final class PacketSender implements AutoCloseable {
     MemorySegment.copy(bytes, 0, room, JAVA_BYTE, 0, bytes.length);
     frame = room.asSlice(0, bytes.length);
     MemorySegment.copy(frame, 0, plan, Plan.FRAME, bytes.length);
-    int source = word(bytes, ipv6 ? PacketSenderLayout.SOURCE6_AT : PacketSenderLayout.SOURCE4_AT);
+    int source =
+        word(bytes, ipv6 ? PacketSenderLayout.SOURCE6_OFFSET : PacketSenderLayout.SOURCE4_OFFSET);
     int destination =
-        word(bytes, ipv6 ? PacketSenderLayout.DESTINATION6_AT : PacketSenderLayout.DESTINATION4_AT);
+        word(
+            bytes,
+            ipv6 ? PacketSenderLayout.DESTINATION6_OFFSET : PacketSenderLayout.DESTINATION4_OFFSET);
     plan.set(JAVA_INT, Plan.BYTES, bytes.length);
     plan.set(JAVA_INT, Plan.IPV6, ipv6 ? 1 : 0);
-    plan.set(JAVA_INT, Plan.ANSWERS, answers ? 1 : 0);
+    plan.set(JAVA_INT, Plan.REPLIES, answers ? 1 : 0);
     plan.set(JAVA_INT, Plan.TUNNEL, tunnel ? 1 : 0);
     plan.set(JAVA_INT, Plan.CLIENT, answers ? destination : source);
     plan.set(JAVA_INT, Plan.SERVICE, destination);
@@ -241,7 +247,7 @@ public final class PacketSender implements AutoCloseable {
   /** Sets the number of clients, and the first of them. */
   public void clients(int count, boolean inTurn, int first) {
     plan.set(JAVA_INT, Plan.MASK, count - 1);
-    plan.set(JAVA_INT, Plan.IN_TURN, inTurn ? 1 : 0);
+    plan.set(JAVA_INT, Plan.SEQUENTIAL, inTurn ? 1 : 0);
     plan.set(JAVA_INT, Plan.NEXT, first);
   }
 
@@ -251,21 +257,21 @@ public final class PacketSender implements AutoCloseable {
    */
   public void shortConnections(int firstClient) {
     clients(1 << 30, true, firstClient * PacketSenderLayout.SHORT_PACKETS);
-    plan.set(JAVA_INT, Plan.IN_TURN, PacketSenderLayout.PLAN_SHORT);
+    plan.set(JAVA_INT, Plan.SEQUENTIAL, PacketSenderLayout.PLAN_SHORT);
   }
 
   /** The clients' addresses and ports. */
   public enum Crowd {
     /** Each address once, with any port. */
-    STREWN(PacketSenderLayout.CROWD_STREWN),
+    STREWN(PacketSenderLayout.CLIENTS_SCATTERED),
     /** Few addresses, 16,384 ports of each: a gateway or a load test. */
-    PORTS(PacketSenderLayout.CROWD_PORTS),
+    PORTS(PacketSenderLayout.CLIENTS_PORTS),
     /** Each address once, all with the same port. */
-    ADDRESSES(PacketSenderLayout.CROWD_ADDRESSES),
+    ADDRESSES(PacketSenderLayout.CLIENTS_ADDRESSES),
     /** One network of 256 addresses, each with one port after the other. */
-    NETWORK(PacketSenderLayout.CROWD_NETWORK),
+    NETWORK(PacketSenderLayout.CLIENTS_NETWORK),
     /** Any address, any port. */
-    RANDOM(PacketSenderLayout.CROWD_RANDOM);
+    RANDOM(PacketSenderLayout.CLIENTS_RANDOM);
 
     private final int number;
 
@@ -276,7 +282,7 @@ public final class PacketSender implements AutoCloseable {
 
   /** Sets the clients' addresses and ports from now on. */
   public void crowd(Crowd crowd) {
-    plan.set(JAVA_INT, Plan.CROWD, crowd.number);
+    plan.set(JAVA_INT, Plan.DISTRIBUTION, crowd.number);
   }
 
   /** To so many virtual addresses, a power of two, from the frame's on; each client has its own. */

@@ -7,41 +7,41 @@ public final class PacketSenderLayout {
   public static final int FRAME4_WORDS = 8;
   public static final int FRAME6_WORDS = 10;
   public static final int FRAME_WORDS = 12;
-  public static final int SOURCE4_AT = 26;
-  public static final int DESTINATION4_AT = 30;
-  public static final int PORTS4_AT = 34;
-  public static final int SOURCE6_AT = 34;
-  public static final int DESTINATION6_AT = 50;
-  public static final int PORTS6_AT = 54;
+  public static final int SOURCE4_OFFSET = 26;
+  public static final int DESTINATION4_OFFSET = 30;
+  public static final int PORTS4_OFFSET = 34;
+  public static final int SOURCE6_OFFSET = 34;
+  public static final int DESTINATION6_OFFSET = 50;
+  public static final int PORTS6_OFFSET = 54;
   public static final int PLAN_REPLACED = 2;
   public static final int PLAN_RECORDS = 2;
   public static final int PLAN_REPLIES = 3;
   public static final int PLAN_SHORT = 2;
   public static final int SHORT_PACKETS = 6;
   public static final int SHORT_LAG = 410;
-  public static final int CROWD_STREWN = 0;
-  public static final int CROWD_PORTS = 1;
-  public static final int CROWD_ADDRESSES = 2;
-  public static final int CROWD_NETWORK = 3;
-  public static final int CROWD_RANDOM = 4;
+  public static final int CLIENTS_SCATTERED = 0;
+  public static final int CLIENTS_PORTS = 1;
+  public static final int CLIENTS_ADDRESSES = 2;
+  public static final int CLIENTS_NETWORK = 3;
+  public static final int CLIENTS_RANDOM = 4;
 
   /** {@code struct plan}. */
   public static final class Plan {
     public static final int SIZE = 168;
     public static final int MASK = 0; // __u32
-    public static final int IN_TURN = 4; // __u32
+    public static final int SEQUENTIAL = 4; // __u32
     public static final int NEXT = 8; // __u32
     public static final int RANDOM = 12; // __u32
     public static final int CLIENT = 16; // __u32
     public static final int SERVICE = 20; // __u32
     public static final int SERVICES = 24; // __u32
     public static final int IPV6 = 28; // __u32
-    public static final int ANSWERS = 32; // __u32
+    public static final int REPLIES = 32; // __u32
     public static final int TUNNEL = 36; // __u32
     public static final int BYTES = 40; // __u32
     public static final int PAUSE = 44; // __u32
     public static final int DEVICE = 48; // __u32
-    public static final int CROWD = 52; // __u32
+    public static final int DISTRIBUTION = 52; // __u32
     public static final int FRAME = 56; // __u64[12]
     public static final int STOPPED = 152; // __u32
     public static final int UNRECORDED = 156; // __u32
@@ -50,8 +50,8 @@ public final class PacketSenderLayout {
     private Plan() {}
   }
 
-  /** {@code struct ends}. */
-  public static final class Ends {
+  /** {@code struct frame_tuple}. */
+  public static final class FrameTuple {
     public static final int SIZE = 16;
     public static final int SOURCE = 0; // __u32
     public static final int DESTINATION = 4; // __u32
@@ -59,7 +59,7 @@ public final class PacketSenderLayout {
     public static final int DESTINATION_PORT = 10; // __u16
     public static final int SEQUENCE = 12; // __u32
 
-    private Ends() {}
+    private FrameTuple() {}
   }
 
   private PacketSenderLayout() {}

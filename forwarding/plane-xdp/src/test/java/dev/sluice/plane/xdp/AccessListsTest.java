@@ -40,7 +40,7 @@ class AccessListsTest {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment key = arena.allocate(Layout.AccessKey.SIZE, Integer.BYTES);
       key.set(JAVA_INT, Layout.AccessKey.BITS, 64);
-      key.set(JAVA_INT, Layout.AccessKey.SERVICE, SERVICE);
+      key.set(JAVA_INT, Layout.AccessKey.SERVICE_IDX, SERVICE);
       byte[] address = Rig.ip(client).getAddress();
       MemorySegment.copy(address, 0, key, JAVA_BYTE, Layout.AccessKey.ADDRESS, address.length);
       return trie.lookup(key, arena.allocate(JAVA_INT));

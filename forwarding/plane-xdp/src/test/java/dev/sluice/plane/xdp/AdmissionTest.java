@@ -142,7 +142,7 @@ class AdmissionTest {
       rig.apply(table(limits(Access.EVERYBODY, 0, 2), Blocked.NOBODY));
       rig.plane.setClock(2000);
       assertThat(opened(rig, Hook.XDP, GREEDY, Rig.WEB, 5)).isEqualTo(2);
-      for (int i = 0; i < 2 * Layout.BUCKET_SETS * Layout.WAYS; i++) {
+      for (int i = 0; i < 2 * Layout.TOKEN_BUCKET_SETS * Layout.WAYS; i++) {
         boolean _ = opens(rig, Hook.XDP, "100.64." + (i >> 8) + "." + (i & 255), Rig.WEB);
       }
       assertThat(rig.verdict(Verdict.LIMITED)).isEqualTo(3);

@@ -304,7 +304,7 @@ class AwaitedConnectionsTest {
       rig.plane
           .maps()
           .sources
-          .set(ValueLayout.JAVA_INT, Layout.Source.SIZE + Layout.Source.NEXT, 0);
+          .set(ValueLayout.JAVA_INT, Layout.FnatSource.SIZE + Layout.FnatSource.PORT_CURSOR, 0);
     }
   }
 

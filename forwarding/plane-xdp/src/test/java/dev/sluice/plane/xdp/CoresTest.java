@@ -299,8 +299,8 @@ class CoresTest {
   }
 
   private static boolean hadBusySlots(MemorySegment owns) {
-    for (long at = 0; at < owns.byteSize(); at += Layout.Own.SIZE) {
-      if (owns.get(JAVA_SHORT, at + Layout.Own.MET) >= MEETINGS) {
+    for (long at = 0; at < owns.byteSize(); at += Layout.PercpuSlot.SIZE) {
+      if (owns.get(JAVA_SHORT, at + Layout.PercpuSlot.CONTENTION) >= MEETINGS) {
         return true;
       }
     }

@@ -139,7 +139,10 @@ class FastStepTest {
     rig.apply(new ServiceTable(ALL.stream().map(Kind::service).toList()));
     MemorySegment sources = rig.plane.maps().sources;
     for (long real = 1; real <= ALL.size(); real++) {
-      sources.set(JAVA_INT, real * Layout.Source.SIZE + Layout.Source.NEXT, 0); // the same ports
+      sources.set(
+          JAVA_INT,
+          real * Layout.FnatSource.SIZE + Layout.FnatSource.PORT_CURSOR,
+          0); // the same ports
     }
     rig.plane.maps().changes.start(ChangeFlags.QUIET_SECONDS * Jiffies.perSecond());
     return rig;
@@ -262,7 +265,7 @@ class FastStepTest {
             rig.plane.status().verdicts(),
             rig.plane.events(),
             takeFlagged(rig),
-            Arrays.toString(streaks.asSlice(0, 8L * Layout.Streak.SIZE).toArray(JAVA_INT)))
+            Arrays.toString(streaks.asSlice(0, 8L * Layout.HandshakeStats.SIZE).toArray(JAVA_INT)))
         .map(Object::toString)
         .reduce("", (a, b) -> a + b + "\n");
   }

@@ -76,7 +76,7 @@ class FreePortTest {
   void thePlaneAsksToGrowWhenSlotsRunOutButNotWhenPortsDo() {
     try (Rig rig = open(4096, servers(1, 1));
         PacketSender sender = sender(rig)) {
-      rig.plane.maps().config.set(JAVA_INT, Layout.Config.PORTS, 500);
+      rig.plane.maps().config.set(JAVA_INT, Layout.Config.LPORT_COUNT, 500);
       connect(rig, sender, 1024);
       assertThat(rig.verdict(Verdict.NO_PORT)).isPositive();
       assertThat(rig.plane.handshakes(Set.of(Rig.WEB)).get(Rig.WEB))

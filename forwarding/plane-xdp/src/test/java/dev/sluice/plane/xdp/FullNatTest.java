@@ -133,8 +133,8 @@ class FullNatTest {
     }
     try (Rig rig = open(new ServiceTable(services))) {
       // Ports 2000 to 2069, of which ten are free.
-      rig.plane.maps().config.set(JAVA_SHORT, Layout.Config.FIRST_PORT, (short) 2000);
-      rig.plane.maps().config.set(JAVA_INT, Layout.Config.PORTS, 70);
+      rig.plane.maps().config.set(JAVA_SHORT, Layout.Config.LPORT_FIRST, (short) 2000);
+      rig.plane.maps().config.set(JAVA_INT, Layout.Config.LPORT_COUNT, 70);
       for (int client = 1001; client <= 1040; client++) {
         Outcome syn = rig.send(hook, Frame.tcp().from("198.51.100.1", client).flags(Frame.SYN));
         if (syn.forwarded(hook)) {
@@ -213,9 +213,9 @@ class FullNatTest {
         }
       }
       MemorySegment sources = rig.plane.maps().sources;
-      for (long at = 0; at < sources.byteSize(); at += Layout.Source.SIZE) {
-        int next = sources.get(JAVA_INT, at + Layout.Source.NEXT);
-        sources.set(JAVA_INT, at + Layout.Source.NEXT, next - 299);
+      for (long at = 0; at < sources.byteSize(); at += Layout.FnatSource.SIZE) {
+        int next = sources.get(JAVA_INT, at + Layout.FnatSource.PORT_CURSOR);
+        sources.set(JAVA_INT, at + Layout.FnatSource.PORT_CURSOR, next - 299);
       }
       assertThat(
               rig.send(hook, Frame.tcp().from("198.51.100.2", 4000).flags(Frame.SYN))

@@ -24,7 +24,7 @@ final class HashSeeds {
     int plane = PLANES_BY_TEST.merge(test, 1, Integer::sum);
     var random = new SplittableRandom(SEED + (test + " " + plane).hashCode());
     maps.config.set(JAVA_LONG, Layout.Config.SEED, random.nextLong());
-    for (long at = Layout.Config.FACTOR; at < Layout.Config.SETS_IN_USE; at += Long.BYTES) {
+    for (long at = Layout.Config.HASH_FACTOR; at < Layout.Config.SETS_IN_USE; at += Long.BYTES) {
       maps.config.set(JAVA_LONG, at, random.nextLong() | 1);
     }
   }

@@ -205,7 +205,7 @@ class LargerPlaneTest {
         assertThat(segment(before, CLIENTS, Frame.ACK)).isEqualTo(late);
         // Like the entries that a peer sends, none has a recent time.
         MemorySegment entries = before.plane().maps().connections;
-        for (long at = Layout.Conn.SEEN; at < entries.byteSize(); at += Layout.Conn.SIZE) {
+        for (long at = Layout.Conn.LAST_SEEN; at < entries.byteSize(); at += Layout.Conn.SIZE) {
           SharedMemory.addInt(entries, at, -10 * Jiffies.perSecond());
         }
 
@@ -229,23 +229,23 @@ class LargerPlaneTest {
       before.apply(table(3));
       MemorySegment asker = arena.allocate(Layout.NatClient.SIZE, 8);
       MemorySegment asked = arena.allocate(Layout.VirtualEndpoint.SIZE, 8);
-      MemorySegment datagram = arena.allocate(Layout.Datagram.SIZE, 8);
-      MemorySegment trail = arena.allocate(Layout.Trail.SIZE, 8);
+      MemorySegment datagram = arena.allocate(Layout.FragKey.SIZE, 8);
+      MemorySegment trail = arena.allocate(Layout.FragEntry.SIZE, 8);
       int last = number(before, table(3).services().getLast());
-      asker.set(JAVA_INT, Layout.NatClient.REAL, last);
+      asker.set(JAVA_INT, Layout.NatClient.REAL_IDX, last);
       asked.set(JAVA_INT, Layout.VirtualEndpoint.ADDRESS, 7);
       before.plane().maps().map("askers").update(asker, asked);
-      trail.set(JAVA_INT, Layout.Trail.REAL, last);
+      trail.set(JAVA_INT, Layout.FragEntry.REAL_IDX, last);
       before.plane().maps().map("fragments").update(datagram, trail);
       try (DetachedPlane after = planes.pinned(small.withTables(1 << 16, 1 << 12))) {
         after.apply(new ServiceTable(table(3).services().reversed()));
         int now = number(after, table(3).services().getLast());
         assertThat(now).isNotEqualTo(last);
-        asker.set(JAVA_INT, Layout.NatClient.REAL, now);
+        asker.set(JAVA_INT, Layout.NatClient.REAL_IDX, now);
         assertThat(after.plane().maps().map("askers").lookup(asker, asked)).isTrue();
         assertThat(asked.get(JAVA_INT, Layout.VirtualEndpoint.ADDRESS)).isEqualTo(7);
         assertThat(after.plane().maps().map("fragments").lookup(datagram, trail)).isTrue();
-        assertThat(trail.get(JAVA_INT, Layout.Trail.REAL)).isEqualTo(now);
+        assertThat(trail.get(JAVA_INT, Layout.FragEntry.REAL_IDX)).isEqualTo(now);
       }
     }
   }

@@ -21,8 +21,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * src/test/litmus} has a test for each place where it matters, under the name of the source file
  * and the function; herd7 goes through all that two processors can see there, by Arm's model.
  *
- * <p>The means are written as arm64 executes them: {@code SWPAL} is PUBLISH of {@code
- * include/order.h}, {@code AND} with X10, which is 0, is BEHIND.
+ * <p>The means are written as arm64 executes them: {@code SWPAL} is STORE_RELEASE of {@code
+ * include/memory_order.h}, {@code AND} with X10, which is 0, is ADDR_DEP.
  */
 @Lane.Apart
 class MemoryOrderTest {

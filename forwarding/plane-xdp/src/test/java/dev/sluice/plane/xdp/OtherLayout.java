@@ -92,7 +92,7 @@ final class OtherLayout {
   /** The fields are at other places, as the description says. */
   static void permute(Path pins) {
     for (String table : new String[] {"conns", "embryos"}) {
-      swap(pins, table, Layout.Conn.SIZE, Layout.Conn.META, Layout.Conn.SEEN, 4);
+      swap(pins, table, Layout.Conn.SIZE, Layout.Conn.META, Layout.Conn.LAST_SEEN, 4);
     }
     swap(
         pins,
@@ -107,7 +107,7 @@ final class OtherLayout {
         Layout.PORTRAIT_MAP,
         map ->
             TableDescription.read(map)
-                .with("conn.meta", Layout.Conn.SEEN)
+                .with("conn.meta", Layout.Conn.LAST_SEEN)
                 .with("conn.seen", Layout.Conn.META)
                 .with("service.address", Layout.Service.RING)
                 .with("real.port", Layout.Real.WEIGHT)

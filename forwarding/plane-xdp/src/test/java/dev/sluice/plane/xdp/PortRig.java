@@ -100,14 +100,14 @@ final class PortRig {
                 .toList()));
     startAtFirstPort(rig.plane);
     ports = portsEach;
-    rig.plane.maps().config.set(JAVA_INT, Layout.Config.PORTS, ports);
+    rig.plane.maps().config.set(JAVA_INT, Layout.Config.LPORT_COUNT, ports);
   }
 
   /** The plane draws its first port; every run of a test should get the same ones. */
   static void startAtFirstPort(XdpPlane plane) {
     MemorySegment sources = plane.maps().sources;
-    for (long at = 0; at < sources.byteSize(); at += Layout.Source.SIZE) {
-      sources.set(JAVA_INT, at + Layout.Source.NEXT, 0);
+    for (long at = 0; at < sources.byteSize(); at += Layout.FnatSource.SIZE) {
+      sources.set(JAVA_INT, at + Layout.FnatSource.PORT_CURSOR, 0);
     }
   }
 
@@ -140,7 +140,7 @@ final class PortRig {
     if (ticks) {
       rig.plane.tick();
       rig.resolve();
-      rig.plane.maps().config.set(JAVA_INT, Layout.Config.PORTS, ports);
+      rig.plane.maps().config.set(JAVA_INT, Layout.Config.LPORT_COUNT, ports);
     }
   }
 

@@ -57,14 +57,14 @@ record PortState(
       return new PortState(
           port.get(JAVA_LONG, Layout.LocalPort.KEY),
           port.get(JAVA_SHORT, Layout.LocalPort.PHASE) & 0xffff,
-          port.get(JAVA_SHORT, Layout.LocalPort.LOCAL) & 0xfc00,
-          port.get(JAVA_BYTE, Layout.LocalPort.HEADER) & 0xff,
-          port.get(JAVA_INT, Layout.LocalPort.ENDS),
-          (port.get(JAVA_INT, Layout.LocalPort.SEQUENCE)
-                  | port.get(JAVA_INT, Layout.LocalPort.STAMP)
-                  | port.get(JAVA_INT, Layout.LocalPort.ANSWER))
+          port.get(JAVA_SHORT, Layout.LocalPort.ADDR_FLAGS) & 0xfc00,
+          port.get(JAVA_BYTE, Layout.LocalPort.HEADER_LEN) & 0xff,
+          port.get(JAVA_INT, Layout.LocalPort.CLOSE_INFO),
+          (port.get(JAVA_INT, Layout.LocalPort.SEQ_DELTA)
+                  | port.get(JAVA_INT, Layout.LocalPort.TSVAL_DELTA)
+                  | port.get(JAVA_INT, Layout.LocalPort.REPLY_SEQ_DELTA))
               != 0,
-          proxied.get(JAVA_BYTE, place * Layout.ProxiedPort.SIZE + Layout.ProxiedPort.STATE) & 3);
+          proxied.get(JAVA_BYTE, place * Layout.SynproxyPort.SIZE + Layout.SynproxyPort.STATE) & 3);
     }
 
     void clear() {
@@ -129,9 +129,9 @@ record PortState(
     require(life() != Life.OPEN || phase == 0, "an open port keeps no number in its phase");
     require(delivery != Delivery.NEW, "the first segment chooses the method");
     require(
-        ((header & 0x7f) != 0) == (method() > Layout.TELLS_TOA),
+        ((header & 0x7f) != 0) == (method() > Layout.CLIENT_ADDR_TOA),
         "just the PROXY protocol has a header");
-    if (sent() && method() != Layout.TELLS_TOA) {
+    if (sent() && method() != Layout.CLIENT_ADDR_TOA) {
       require(delivery == Delivery.SENT || delivery == Delivery.DONE, "no header goes too early");
     }
     if (proxy() == Proxy.WAITING) {
@@ -142,11 +142,11 @@ record PortState(
     if ((flags & 0x8000) == 0) {
       require(!shifted && proxy() == Proxy.NONE, "a port with offsets is slow");
       require(
-          delivery == Delivery.NONE || method() == Layout.TELLS_TOA,
+          delivery == Delivery.NONE || method() == Layout.CLIENT_ADDR_TOA,
           "a port with a PROXY header is slow");
       require(
           delivery == Delivery.NONE || delivery == Delivery.DONE,
-          "a port that owes Layout.TELLS_TOA is slow");
+          "a port that owes Layout.CLIENT_ADDR_TOA is slow");
     }
   }
 

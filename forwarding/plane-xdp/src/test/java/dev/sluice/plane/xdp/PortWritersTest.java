@@ -17,19 +17,22 @@ import org.junit.jupiter.api.Test;
 /** Each field of a local port is written by the header of its state machine alone. */
 class PortWritersTest {
   private static final Pattern POINTER =
-      Pattern.compile("struct (local|proxied)_port \\*(\\w+)\\b(?!\\()");
+      Pattern.compile("struct (local|synproxy)_port \\*(\\w+)\\b(?!\\()");
 
-  /** The offsets {@code sequence} and {@code answer} are no state: several machines add to them. */
+  /**
+   * The offsets {@code seq_delta} and {@code reply_seq_delta} are no state: several machines add to
+   * them.
+   */
   private static final Map<String, String> WRITERS =
       Map.of(
-          "port_life.h",
-          "key|client|real|seen|phase|port|address|slow|ends|server_port|protocol"
-              + "|sequence|stamp|answer",
-          "port_delivery.h",
-          "local|sent|awaited|header|unconfirmed|first|cookie|early_cookie|last_stamp"
-              + "|sequence|answer",
-          "port_proxy.h",
-          "proxied|proxied_port\\..*|answer");
+          "lport_state.h",
+          "key|client|real_idx|last_event|phase|port|addr_idx|slow_path|close_info|server_port"
+              + "|protocol|seq_delta|tsval_delta|reply_seq_delta",
+          "client_addr_state.h",
+          "addr_flags|addr_sent|addr_unacked|header_len|unconfirmed|first_seq|cookie"
+              + "|early_cookie|last_tsval|seq_delta|reply_seq_delta",
+          "synproxy_state.h",
+          "proxied|synproxy_port\\..*|reply_seq_delta");
 
   @Test
   void onlyItsMachineWritesAField() throws IOException {
@@ -51,11 +54,11 @@ class PortWritersTest {
     for (String function : source.split("\n}\n", -1)) {
       for (Matcher pointer = POINTER.matcher(function); pointer.find(); ) {
         String field = "\\b" + pointer.group(2) + "->(\\w+)";
-        String prefix = pointer.group(1).equals("local") ? "" : "proxied_port.";
+        String prefix = pointer.group(1).equals("local") ? "" : "synproxy_port.";
         for (String write :
             List.of(
                 field + "[\\w.\\[\\]]*( ([-+|&^]|<<|>>)?=\\s|\\+\\+|--)",
-                "(?:WRITE\\w*|PUBLISH|__sync_\\w+|memset|memcpy)\\(&?" + field)) {
+                "(?:WRITE\\w*|STORE_RELEASE|__sync_\\w+|memset|memcpy)\\(&?" + field)) {
           Pattern.compile(write)
               .matcher(function)
               .results()

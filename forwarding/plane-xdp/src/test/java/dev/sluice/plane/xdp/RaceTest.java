@@ -105,7 +105,7 @@ class RaceTest {
     Options options = Rig.options().withTables(1 << 17, 1 << 16).withFullNat(true);
     try (Rig rig = Rig.open(options, true, machine())) {
       rig.apply(Rig.table(Rig.WEB, "rr", List.of(FullNatTest.real(11, "10.2.0.254"))));
-      rig.plane.maps().config.set(JAVA_INT, Layout.Config.PORTS, 2 * FLOWS + FLOWS / 10);
+      rig.plane.maps().config.set(JAVA_INT, Layout.Config.LPORT_COUNT, 2 * FLOWS + FLOWS / 10);
       List<CompletableFuture<List<Integer>>> both = new ArrayList<>();
       for (int cpu = 0; cpu < 2; cpu++) {
         int mine = cpu;
@@ -138,7 +138,7 @@ class RaceTest {
     try (Rig rig = Rig.open(options, true, machine());
         PacketSender flood = PacketSender.open(rig.plane, PacketSender.Hook.XDP)) {
       rig.apply(Rig.table(Rig.WEB, "rr", List.of(FullNatTest.real(11, "10.2.0.254"))));
-      rig.plane.maps().config.set(JAVA_INT, Layout.Config.PORTS, ports);
+      rig.plane.maps().config.set(JAVA_INT, Layout.Config.LPORT_COUNT, ports);
       flood.requests(Frame.tcp().from("11.0.0.0", 1024).flags(Frame.SYN).payload(10).bytes());
       flood.clients(1 << 20, true);
       AtomicBoolean over = new AtomicBoolean();

@@ -95,7 +95,7 @@ class StackTest {
             XdpPlane.class.getResourceAsStream("bpf/" + object + ".bpf.o"), object)) {
       read(ByteBuffer.wrap(in.readAllBytes()).order(ByteOrder.LITTLE_ENDIAN));
     }
-    assertThat(functions.values()).extracting(f -> f.name).contains("claim_conn", "open_conn");
+    assertThat(functions.values()).extracting(f -> f.name).contains("conn_insert", "conn_open");
     functions.keySet().forEach(place -> follow(place, "", 0, 1));
     assertThat(tooDeep).isEmpty();
     functions.forEach((place, function) ->

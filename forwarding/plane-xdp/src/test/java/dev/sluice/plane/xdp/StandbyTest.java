@@ -101,7 +101,8 @@ class StandbyTest {
   void entriesThatFoundTheirSetsFullExpireToo() {
     standBy(2000);
     copy(Rig.WEB, ConnectionState.FIN_WAIT, 2000, 3 * SETS);
-    assertThat(SharedMemory.getLong(backup.plane.maps().config, Layout.Config.SPILLED)).isNotZero();
+    assertThat(SharedMemory.getLong(backup.plane.maps().config, Layout.Config.OVERFLOW))
+        .isNotZero();
     pass(1);
     assertThat(backup.plane.entries()).isEqualTo(connections()).isGreaterThan(2 * SETS);
     assertThat(pass(FIN_SECONDS - 1)).isZero();

@@ -256,7 +256,7 @@ class TableResizerTest {
     return at;
   }
 
-  /** The places of the datagrams' entries, as {@code stages/conn_sets.h} computes them. */
+  /** The places of the datagrams' entries, as {@code datapath/conn/conn_sets.h} computes them. */
   private static final class Hashes {
     private final long flow;
     private final long endpoint;
@@ -281,7 +281,7 @@ class TableResizerTest {
     }
 
     private static long mixed(long hash) {
-      return (hash ^ hash >>> 32) * Layout.OTHER_HASH;
+      return (hash ^ hash >>> 32) * Layout.SECOND_HASH;
     }
 
     /** A client's first or second set, in a table of any size. */

@@ -147,7 +147,7 @@ final class LocalTraffic implements AutoCloseable {
    * second attempt, and machines where nobody asks need not load them at all.
    */
   void tick() {
-    long asked = (long) LOOPBACK * Layout.Device.SIZE + Layout.Device.NEEDS_STAGES;
+    long asked = (long) LOOPBACK * Layout.Device.SIZE + Layout.Device.NEEDS_SLOW_PATH;
     if (maps.devices.get(JAVA_INT, asked) != 0) {
       BpfProgram _ = maps.program("sluice_tc");
       maps.devices.set(JAVA_INT, asked, 0);

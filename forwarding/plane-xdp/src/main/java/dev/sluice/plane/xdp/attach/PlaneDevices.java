@@ -168,7 +168,7 @@ public final class PlaneDevices implements AutoCloseable {
   /** Lets programs of this machine be clients and servers of services with NAT, as needed. */
   private void serveLocally(boolean servesHere) {
     if (attached) {
-      boolean nat = maps.config.get(JAVA_INT, Layout.Config.NAT) != 0;
+      boolean nat = maps.config.get(JAVA_INT, Layout.Config.NAT_SERVERS) != 0;
       localEnds.reconcile(attachments::links, nat, servesHere);
       if (arrangeDue) {
         arrangeDue = false;

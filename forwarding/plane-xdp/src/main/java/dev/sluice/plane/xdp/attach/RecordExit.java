@@ -9,7 +9,9 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps the program that makes records at the loopback's egress: {@code hooks/tc_record.h}. */
+/**
+ * Keeps the program that makes records at the loopback's egress: {@code hooks/tc_sync_record.h}.
+ */
 final class RecordExit implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("dev.sluice.plane.xdp");
 

@@ -11,7 +11,7 @@ import dev.sluice.plane.xdp.maps.PlaneMaps;
 import java.lang.foreign.MemorySegment;
 
 /**
- * Renews the two filters of {@code stages/conn_filter.h}: programs mark both and read one.
+ * Renews the two filters of {@code datapath/conn/conn_filter.h}: programs mark both and read one.
  * Connections that ended leave their bits behind, so the filter that is not read is cleared by one
  * sweep and filled by the next, at least a second later, when entries that were marked before are
  * in the table. A filter has four bytes for each set in use when it is cleared.
@@ -106,7 +106,7 @@ public final class ConnectionFilter {
   }
 
   static long mixed(long hash) {
-    return (hash ^ (hash >>> 32)) * Layout.OTHER_HASH;
+    return (hash ^ (hash >>> 32)) * Layout.SECOND_HASH;
   }
 
   long hash(long key) {
@@ -117,7 +117,7 @@ public final class ConnectionFilter {
 
   private void mark(long hash, int count) {
     long at = (spare() * (long) sets + ((int) (hash >>> Layout.SET_SHIFT) & (size - 1))) & ~7L;
-    long numbers = hash * Layout.OTHER_HASH;
+    long numbers = hash * Layout.SECOND_HASH;
     long bits = 0;
     for (int i = 1; i <= count; i++) {
       bits |= 1L << (numbers >>> (Long.SIZE - 6 * i));
@@ -128,12 +128,12 @@ public final class ConnectionFilter {
   /** After it. */
   public void endSweep() {
     if (filling) {
-      SharedMemory.putInt(config, Layout.Config.FILTER, spare());
+      SharedMemory.putInt(config, Layout.Config.ACTIVE_FILTER, spare());
     }
     filling = !filling;
   }
 
   private int spare() {
-    return 1 - (config.get(JAVA_INT, Layout.Config.FILTER) & 1);
+    return 1 - (config.get(JAVA_INT, Layout.Config.ACTIVE_FILTER) & 1);
   }
 }

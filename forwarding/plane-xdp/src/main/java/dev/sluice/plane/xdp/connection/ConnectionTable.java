@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One of the two connection tables, in memory shared with the programs. Changes follow the protocol
- * of stages/table.h.
+ * of datapath/conn/table.h.
  */
 public final class ConnectionTable {
   private static final InetAddress NOBODY = InetAddress.ofLiteral("0.0.0.0");
@@ -73,7 +73,7 @@ public final class ConnectionTable {
       return services.get(JAVA_INT, service + Layout.Service.PERSISTENCE);
     }
     int flags = services.get(JAVA_INT, service + Layout.Service.FLAGS);
-    return (flags & Layout.SERVICE_OWN_TIMES) == 0
+    return (flags & Layout.SERVICE_CUSTOM_TIMEOUTS) == 0
         ? timeouts[state]
         : ownTime(service, state, timeouts[state]);
   }
@@ -86,8 +86,7 @@ public final class ConnectionTable {
           case UDP, UDP_NEW -> 2;
           default -> -1;
         };
-    int own =
-        place < 0 ? 0 : services.get(JAVA_INT, service + Layout.Service.OWN_TIME + place * 4L);
+    int own = place < 0 ? 0 : services.get(JAVA_INT, service + Layout.Service.TIMEOUT + place * 4L);
     return own == 0 ? planes : own;
   }
 
@@ -155,9 +154,11 @@ public final class ConnectionTable {
     return bits <= 0 ? 0 : Long.reverseBytes(-1L << Math.max(0, Long.SIZE - bits));
   }
 
-  /** The length of the table's beginning that holds all entries ({@code stages/conn_sets.h}). */
+  /**
+   * The length of the table's beginning that holds all entries ({@code datapath/conn/conn_sets.h}).
+   */
   public long bytesInUse() {
-    if (halfOpen || SharedMemory.getLong(config, Layout.Config.SPILLED) != 0) {
+    if (halfOpen || SharedMemory.getLong(config, Layout.Config.OVERFLOW) != 0) {
       return table.byteSize();
     }
     long lastSets = SharedMemory.getLong(config, Layout.Config.SETS_IN_USE);
@@ -191,7 +192,7 @@ public final class ConnectionTable {
       }
       SharedMemory.keepReadsInOrder();
       int meta = SharedMemory.getInt(table, place + Layout.Conn.META);
-      int seen = SharedMemory.getInt(table, place + Layout.Conn.SEEN);
+      int seen = SharedMemory.getInt(table, place + Layout.Conn.LAST_SEEN);
       if (SharedMemory.getLong(table, place + Layout.Conn.KEY) == key
           && !visitor.visit(entry(place, key, meta, seen))) {
         break;
@@ -285,7 +286,7 @@ public final class ConnectionTable {
   /** Deletes or counts an entry; returns whether it is gone. */
   private boolean expire(long at, long key, Times times) {
     int meta = SharedMemory.getInt(table, at + Layout.Conn.META);
-    int seen = table.get(JAVA_INT, at + Layout.Conn.SEEN);
+    int seen = table.get(JAVA_INT, at + Layout.Conn.LAST_SEEN);
     ConnectionState state = stateOf(meta);
     ServerCounts.Counter counter = counts.counter(meta & Layout.REAL_MASK);
     // A packet of this very moment may be newer than our clock: its age is negative.
@@ -430,7 +431,7 @@ public final class ConnectionTable {
   /** Reads the entry again: its client may have come back since the sweep passed it. */
   private boolean endTemplate(long at, KeySet connected, Times times) {
     long key = SharedMemory.getLong(table, at + Layout.Conn.KEY);
-    int seen = SharedMemory.getInt(table, at + Layout.Conn.SEEN);
+    int seen = SharedMemory.getInt(table, at + Layout.Conn.LAST_SEEN);
     int age = times.now - seen;
     int period = services.get(JAVA_INT, service(key) + Layout.Service.PERSISTENCE);
     if (key <= 0 || !isTemplate(at) || age <= period - times.ahead) {
@@ -444,7 +445,7 @@ public final class ConnectionTable {
   }
 
   void prolong(long at, int seen, int next) {
-    if (SharedMemory.swapInt(table, at + Layout.Conn.SEEN, seen, next)) {
+    if (SharedMemory.swapInt(table, at + Layout.Conn.LAST_SEEN, seen, next)) {
       changes.note(at / Layout.Conn.SIZE);
     }
   }
@@ -483,7 +484,7 @@ public final class ConnectionTable {
         long at = set + (long) way * Layout.Conn.SIZE;
         long key = SharedMemory.getLong(table, at + Layout.Conn.KEY);
         int meta = SharedMemory.getInt(table, at + Layout.Conn.META);
-        int idle = now - table.get(JAVA_INT, at + Layout.Conn.SEEN);
+        int idle = now - table.get(JAVA_INT, at + Layout.Conn.LAST_SEEN);
         boolean goes =
             switch (ConnectionState.of(meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK)) {
               case SYN_RECV, SYNACK, TEMPLATE, SCTP_INIT1, SCTP_INIT -> true;
@@ -529,7 +530,7 @@ public final class ConnectionTable {
     if (!SharedMemory.swapLong(table, at + Layout.Conn.KEY, key, key | Layout.KEY_LOCK)) {
       return false;
     }
-    if (SharedMemory.getInt(table, at + Layout.Conn.SEEN) != seen) {
+    if (SharedMemory.getInt(table, at + Layout.Conn.LAST_SEEN) != seen) {
       SharedMemory.putLong(table, at + Layout.Conn.KEY, key);
       return false;
     }
@@ -544,9 +545,9 @@ public final class ConnectionTable {
             table, at + Layout.Conn.META, generation + (1 << Layout.GENERATION_SHIFT));
     ConnectionState state = ConnectionState.of(meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK);
     if ((meta & Layout.REAL_MASK) != 0 && !state.template()) {
-      long load = (long) (meta & Layout.REAL_MASK) * Layout.Load.SIZE;
+      long load = (long) (meta & Layout.REAL_MASK) * Layout.RealLoad.SIZE;
       SharedMemory.addLong(
-          loads, load + (state.active() ? Layout.Load.ACTIVE : Layout.Load.INACTIVE), -1);
+          loads, load + (state.active() ? Layout.RealLoad.ACTIVE : Layout.RealLoad.INACTIVE), -1);
       relieve(load);
     }
     SharedMemory.putLong(table, at + Layout.Conn.KEY, 0);
@@ -554,15 +555,16 @@ public final class ConnectionTable {
 
   /** Overloaded no longer when there are fewer connections than the lower threshold. */
   private void relieve(long load) {
-    if (SharedMemory.getInt(loads, load + Layout.Load.OVERLOADED) == 0) {
+    if (SharedMemory.getInt(loads, load + Layout.RealLoad.OVERLOADED) == 0) {
       return;
     }
     long connections =
-        SharedMemory.getLong(loads, load + Layout.Load.ACTIVE)
-            + SharedMemory.getLong(loads, load + Layout.Load.INACTIVE);
+        SharedMemory.getLong(loads, load + Layout.RealLoad.ACTIVE)
+            + SharedMemory.getLong(loads, load + Layout.RealLoad.INACTIVE);
     if (connections
-        < Integer.toUnsignedLong(SharedMemory.getInt(loads, load + Layout.Load.LOWER))) {
-      SharedMemory.putInt(loads, load + Layout.Load.OVERLOADED, 0);
+        < Integer.toUnsignedLong(
+            SharedMemory.getInt(loads, load + Layout.RealLoad.LOWER_THRESHOLD))) {
+      SharedMemory.putInt(loads, load + Layout.RealLoad.OVERLOADED, 0);
     }
   }
 }

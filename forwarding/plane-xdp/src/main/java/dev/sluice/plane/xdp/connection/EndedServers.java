@@ -37,7 +37,7 @@ public final class EndedServers {
 
   private boolean isEnded(int real) {
     int flags = reals.get(JAVA_BYTE, (long) real * Layout.Real.SIZE + Layout.Real.FLAGS);
-    return (flags & (Layout.REAL_ENDED | Layout.REAL_REMOVED)) == Layout.REAL_ENDED;
+    return (flags & (Layout.REAL_DRAIN_EXPIRED | Layout.REAL_REMOVED)) == Layout.REAL_DRAIN_EXPIRED;
   }
 
   /** Whether any of these servers has connections to end. */

@@ -19,13 +19,13 @@ public final class EvictionWatch {
 
   public EvictionWatch(PlaneMaps maps) {
     config = maps.config;
-    fullAt = SharedMemory.getInt(config, Layout.Config.FULL_AT);
+    fullAt = SharedMemory.getInt(config, Layout.Config.TABLE_FULL_AT);
   }
 
   /** Once a second. */
   public void tick() {
     int before = fullAt;
-    fullAt = SharedMemory.getInt(config, Layout.Config.FULL_AT);
+    fullAt = SharedMemory.getInt(config, Layout.Config.TABLE_FULL_AT);
     sweepsLeft = fullAt == before ? Math.max(0, sweepsLeft - 1) : REMEMBERED;
   }
 

@@ -105,7 +105,7 @@ public final class ExpiryIndex implements AutoCloseable {
 
   private void indexSpilled(long key, Times times) {
     long hash = filter.hash(key);
-    for (int place = Layout.SPILL; place < Layout.FORMER; place++) {
+    for (int place = Layout.CHOICE_OVERFLOW; place < Layout.CHOICE_BEFORE_RESIZE; place++) {
       int set = setOf(hash, place);
       indexChanges(set, times);
       if (contains(set, key)) {
@@ -124,9 +124,9 @@ public final class ExpiryIndex implements AutoCloseable {
     readBytes += Layout.ConnSet.SIZE;
   }
 
-  /** As {@code place_of} in {@code stages/conn_sets.h}. */
+  /** As {@code conn_set_index} in {@code datapath/conn/conn_sets.h}. */
   private int setOf(long hash, int place) {
-    if (place < Layout.SPILL) {
+    if (place < Layout.CHOICE_OVERFLOW) {
       long part = (place == 0 ? hash : ConnectionFilter.mixed(hash)) >>> Layout.SET_SHIFT;
       return (int) part & lastSetInUse;
     }
@@ -197,7 +197,7 @@ public final class ExpiryIndex implements AutoCloseable {
       return;
     }
     long at = (long) way * Layout.Conn.SIZE;
-    int seen = field(way, Layout.Conn.SEEN);
+    int seen = field(way, Layout.Conn.LAST_SEEN);
     ConnectionState state = ConnectionTable.stateOf(field(way, Layout.Conn.META));
     int timeout = main.timeout(key, state.number(), times.timeouts());
     if (times.now() - seen <= timeout) {
@@ -245,7 +245,7 @@ public final class ExpiryIndex implements AutoCloseable {
         main.isPersistent(key) && !state.template()
             ? main.clientOfConnection((long) way * Layout.Conn.SIZE, key, secrets)
             : 0);
-    int age = times.now() - field(way, Layout.Conn.SEEN);
+    int age = times.now() - field(way, Layout.Conn.LAST_SEEN);
     long left = main.timeout(key, state.number(), times.timeouts()) + 1L - age;
     long recheck = (long) SPILL_SECONDS * times.second();
     return deadline(left > recheck && isSpilled(key, way / Layout.WAYS) ? recheck : left, times);

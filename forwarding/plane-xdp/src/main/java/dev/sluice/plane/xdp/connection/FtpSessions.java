@@ -19,7 +19,8 @@ import java.util.Set;
 /**
  * Releases the clients of a drained FTP server that are not logged in, and all of them once it may
  * be switched off: the entries of idle clients outlive it. The programs follow all its templates
- * ({@code keeps_sessions} of stages/persist.h), as they cannot find a client's other connections.
+ * ({@code persist_keeps_ftp_sessions} of datapath/service/persist.h), as they cannot find a
+ * client's other connections.
  */
 public final class FtpSessions {
   private static final int DRAINED = Layout.REAL_LOST | Layout.REAL_DRAINED;
@@ -72,10 +73,12 @@ public final class FtpSessions {
 
   private boolean keepsSessions(int real) {
     long at = (long) real * Layout.Real.SIZE;
-    long service = (long) maps.reals.get(JAVA_INT, at + Layout.Real.SERVICE) * Layout.Service.SIZE;
+    long service =
+        (long) maps.reals.get(JAVA_INT, at + Layout.Real.SERVICE_IDX) * Layout.Service.SIZE;
     return (maps.reals.get(JAVA_BYTE, at + Layout.Real.FLAGS) & DRAINED) == DRAINED
         && maps.services.get(JAVA_BYTE, service + Layout.Service.FTP) != 0
-        && maps.loads.get(JAVA_LONG, (long) real * Layout.Load.SIZE + Layout.Load.ACTIVE) > 0;
+        && maps.loads.get(JAVA_LONG, (long) real * Layout.RealLoad.SIZE + Layout.RealLoad.ACTIVE)
+            > 0;
   }
 
   private void read(
@@ -92,7 +95,7 @@ public final class FtpSessions {
       if (!drained.get(real)) {
         continue;
       }
-      int seen = SharedMemory.getInt(entries, at + Layout.Conn.SEEN);
+      int seen = SharedMemory.getInt(entries, at + Layout.Conn.LAST_SEEN);
       ConnectionState state = ConnectionTable.stateOf(meta);
       if (state.template()) {
         templates.add(new Template(new Client(key, real), at, seen));

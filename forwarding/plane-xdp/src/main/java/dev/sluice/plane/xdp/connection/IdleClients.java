@@ -28,7 +28,7 @@ public final class IdleClients {
   private static final int LAST_TICK = 16;
 
   private static final int LOSS =
-      Layout.REAL_REMOVED | Layout.REAL_LOST | Layout.REAL_DRAINED | Layout.REAL_ENDED;
+      Layout.REAL_REMOVED | Layout.REAL_LOST | Layout.REAL_DRAINED | Layout.REAL_DRAIN_EXPIRED;
 
   private final ConnectionTable table;
   private final PlaneMaps maps;
@@ -89,7 +89,7 @@ public final class IdleClients {
       int flags = maps.reals.get(JAVA_BYTE, at + Layout.Real.FLAGS) & LOSS;
       boolean removed = (flags & Layout.REAL_REMOVED) != 0;
       if ((removed || flags == Layout.REAL_LOST)
-          && probes(maps.reals.get(JAVA_INT, at + Layout.Real.SERVICE), removed, services)) {
+          && probes(maps.reals.get(JAVA_INT, at + Layout.Real.SERVICE_IDX), removed, services)) {
         Loss before = losses.get(real);
         int ticks = before == null || before.flags != flags ? 0 : before.ticks + 1;
         next.put(real, new Loss(flags, ticks));

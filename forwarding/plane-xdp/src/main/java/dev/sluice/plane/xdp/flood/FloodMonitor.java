@@ -11,7 +11,7 @@ import java.util.Set;
 
 /**
  * Reports when a service has a SYN flood, in which the programs make no entries ({@code
- * stages/flood.h}), and when it is over. Runs once a second.
+ * datapath/service/flood.h}), and when it is over. Runs once a second.
  */
 public final class FloodMonitor {
   /** Receives the beginning and the end of a flood. */
@@ -42,7 +42,7 @@ public final class FloodMonitor {
     Set<VirtualServer.Key> before = Set.copyOf(flooded);
     flooded.clear();
     for (Service service : all) {
-      long at = (long) service.number * Layout.Service.SIZE + Layout.Service.HASHED;
+      long at = (long) service.number * Layout.Service.SIZE + Layout.Service.LAST_STATELESS_SYN;
       int last = SharedMemory.getInt(services, at);
       int age = now - last;
       if (last != 0 && age <= calm) {

@@ -119,7 +119,7 @@ public final class SynProxies {
   }
 
   private boolean lacksTimestamps(Service.Real real) {
-    long at = (long) real.number * Layout.Source.SIZE + Layout.Source.UNSTAMPED;
+    long at = (long) real.number * Layout.FnatSource.SIZE + Layout.FnatSource.NO_TIMESTAMPS;
     return maps.sources.get(JAVA_BYTE, at) != 0;
   }
 

@@ -57,14 +57,14 @@ final class SynRetransmitter {
    * @param now jiffies
    */
   void tick(int now, int jiffiesPerSecond) {
-    int ports = (int) (proxied.byteSize() / Layout.ProxiedPort.SIZE);
+    int ports = (int) (proxied.byteSize() / Layout.SynproxyPort.SIZE);
     int left = MOST_PER_TICK;
     int scanned = 0;
     for (; scanned < ports && left > 0; scanned++) {
       int place = (next + scanned) & (ports - 1);
-      long at = (long) place * Layout.ProxiedPort.SIZE;
-      if (proxied.get(JAVA_BYTE, at + Layout.ProxiedPort.STATE) == Layout.PROXY_WAITING) {
-        int since = proxied.get(JAVA_INT, at + Layout.ProxiedPort.SINCE);
+      long at = (long) place * Layout.SynproxyPort.SIZE;
+      if (proxied.get(JAVA_BYTE, at + Layout.SynproxyPort.STATE) == Layout.SYNPROXY_WAITING) {
+        int since = proxied.get(JAVA_INT, at + Layout.SynproxyPort.SYN_SENT_AT);
         if (isDue((lastTick - since) / jiffiesPerSecond, (now - since) / jiffiesPerSecond)) {
           send(place);
           left--;

@@ -23,10 +23,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out whether an entry that has kept a SYN out is stale ({@code request_probe} of
- * stages/collision.h). Its server gets a segment outside the window. A server that no longer has
- * the connection answers with a reset. Any other answer goes on to the client, which sends a reset
- * if it has no such connection. Either reset closes the entry, and a live connection is not
+ * Finds out whether an entry that has kept a SYN out is stale ({@code collision_request_probe} of
+ * datapath/nat/collision.h). Its server gets a segment outside the window. A server that no longer
+ * has the connection answers with a reset. Any other answer goes on to the client, which sends a
+ * reset if it has no such connection. Either reset closes the entry, and a live connection is not
  * affected.
  *
  * <p>On the thread that owns the plane.
@@ -100,9 +100,9 @@ public final class CollisionProbes {
     var client = new InetSocketAddress(entry.client(), entry.clientPort());
     LocalPort local = localPort(entry, server);
     if (local != null) {
-      long tells = (long) entry.real() * Layout.Source.SIZE + Layout.Source.TELLS;
+      long tells = (long) entry.real() * Layout.FnatSource.SIZE + Layout.FnatSource.ADDR_METHOD;
       return new TcpProbe(
-          maps.sources.get(JAVA_INT, tells) == Layout.TELLS_SOURCE
+          maps.sources.get(JAVA_INT, tells) == Layout.CLIENT_ADDR_AS_SOURCE
               ? client
               : new InetSocketAddress(local.address(), local.port()),
           new InetSocketAddress(server.address(), local.serverPort()));
@@ -123,7 +123,7 @@ public final class CollisionProbes {
   /** An entry does not say which port of its server it goes to, so all of them are tried. */
   private @Nullable LocalPort localPort(ConnectionTable.Entry entry, RealKey server) {
     long flags = (long) entry.real() * Layout.Real.SIZE + Layout.Real.FLAGS;
-    if ((maps.reals.get(JAVA_BYTE, flags) & Layout.REAL_FULL) == 0) {
+    if ((maps.reals.get(JAVA_BYTE, flags) & Layout.REAL_FNAT) == 0) {
       return null;
     }
     PortTable.Given given = ports.given(false, entry.way());

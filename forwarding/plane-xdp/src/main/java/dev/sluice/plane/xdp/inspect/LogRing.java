@@ -31,8 +31,8 @@ import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ring that {@code stages/connection_log.h} writes. It is made for the first logged service,
- * and pinned, so that a larger plane or the next daemon goes on with the same one.
+ * The ring that {@code datapath/conn/connection_log.h} writes. It is made for the first logged
+ * service, and pinned, so that a larger plane or the next daemon goes on with the same one.
  */
 public final class LogRing implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("dev.sluice.plane.xdp");
@@ -119,7 +119,7 @@ public final class LogRing implements AutoCloseable {
     long lost = inheritedLosses;
     inheritedLosses = 0;
     for (long at = 0; at < losses.byteSize(); at += Layout.LogLoss.SIZE) {
-      lost += SharedMemory.exchangeLong(losses, at + Layout.LogLoss.LINES, 0);
+      lost += SharedMemory.exchangeLong(losses, at + Layout.LogLoss.RECORDS, 0);
     }
     return lost;
   }
@@ -133,7 +133,7 @@ public final class LogRing implements AutoCloseable {
     MemorySegment r = data.asSlice(at, LogRecord.SIZE);
     int family = r.get(JAVA_BYTE, LogRecord.FAMILY);
     int serverFamily = r.get(JAVA_BYTE, LogRecord.SERVER_FAMILY);
-    int fromFamily = r.get(JAVA_BYTE, LogRecord.FROM_FAMILY);
+    int fromFamily = r.get(JAVA_BYTE, LogRecord.PREVIOUS_FAMILY);
     Protocol protocol = Protocol.of(r.get(JAVA_BYTE, LogRecord.PROTOCOL) & 0xff);
     long mark = Integer.toUnsignedLong(r.get(JAVA_INT, LogRecord.MARK));
     InetSocketAddress vip = endpoint(r, LogRecord.VIP, LogRecord.VIP_PORT, family);
@@ -149,7 +149,9 @@ public final class LogRing implements AutoCloseable {
             ? null
             : endpoint(r, LogRecord.LOCAL, LogRecord.LOCAL_PORT, serverFamily),
         endpoint(r, LogRecord.SERVER, LogRecord.SERVER_PORT, serverFamily),
-        fromFamily == 0 ? null : endpoint(r, LogRecord.FROM, LogRecord.FROM_PORT, fromFamily));
+        fromFamily == 0
+            ? null
+            : endpoint(r, LogRecord.PREVIOUS, LogRecord.PREVIOUS_PORT, fromFamily));
   }
 
   private static InetSocketAddress endpoint(MemorySegment r, int address, int port, int family) {

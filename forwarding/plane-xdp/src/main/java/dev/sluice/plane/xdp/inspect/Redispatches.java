@@ -22,8 +22,8 @@ import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 
 /**
- * Turns what {@code stages/server_watch.h} reports into events: handshakes that fail, refused
- * datagrams, and connections that have moved. On the thread that owns the plane.
+ * Turns what {@code datapath/redispatch/handshake_stats.h} reports into events: handshakes that
+ * fail, refused datagrams, and connections that have moved. On the thread that owns the plane.
  */
 public final class Redispatches {
   private final PlaneMaps maps;
@@ -77,7 +77,7 @@ public final class Redispatches {
   public void onSignals() {
     Set<PlaneEvent> events = new LinkedHashSet<>();
     signals.drain(signal -> {
-      if (signal >>> Integer.SIZE == Layout.SIGNAL_REFUSED_PROXY) {
+      if (signal >>> Integer.SIZE == Layout.SIGNAL_REFUSED_SYNPROXY) {
         refusedProxy.accept((int) signal);
       } else if (signal >>> Integer.SIZE == Layout.SIGNAL_REFUSED_DATAGRAM) {
         event((int) signal, PlaneEvent.DatagramRefused::new).ifPresent(events::add);
@@ -116,7 +116,7 @@ public final class Redispatches {
   }
 
   private long takeMoved(int real) {
-    long at = (long) real * Layout.Streak.SIZE + Layout.Streak.MOVED;
+    long at = (long) real * Layout.HandshakeStats.SIZE + Layout.HandshakeStats.REDISPATCHED;
     return SharedMemory.getInt(streaks, at) == 0
         ? 0
         : Integer.toUnsignedLong(SharedMemory.exchangeInt(streaks, at, 0));
@@ -129,7 +129,7 @@ public final class Redispatches {
     RealKey server = names.real(real);
     VirtualServer.Key service =
         names.service(
-            maps.reals.get(JAVA_INT, (long) real * Layout.Real.SIZE + Layout.Real.SERVICE));
+            maps.reals.get(JAVA_INT, (long) real * Layout.Real.SIZE + Layout.Real.SERVICE_IDX));
     return server == null || service == null
         ? Optional.empty()
         : Optional.of(of.apply(service, server));

@@ -90,9 +90,9 @@ public final class ServerQuestion {
 
   private ServerChoice read(MemorySegment answer, TableReader readings, TableReader.Clock clock) {
     TableReader.Names names = readings.names();
-    int service = answer.get(JAVA_INT, Layout.ServerAnswer.SERVICE);
-    int real = answer.get(JAVA_INT, Layout.ServerAnswer.REAL);
-    Verdict verdict = Verdict.of(answer.get(JAVA_INT, Layout.ServerAnswer.VERDICT));
+    int service = answer.get(JAVA_INT, Layout.WhichResult.SERVICE_IDX);
+    int real = answer.get(JAVA_INT, Layout.WhichResult.REAL_IDX);
+    Verdict verdict = Verdict.of(answer.get(JAVA_INT, Layout.WhichResult.VERDICT));
     return new ServerChoice(
         verdict.label(),
         names.service(service),
@@ -111,10 +111,10 @@ public final class ServerQuestion {
 
   private static Reason reason(
       MemorySegment answer, int service, TableReader readings, TableReader.Clock clock) {
-    ConnectionState state = ConnectionState.of(answer.get(JAVA_INT, Layout.ServerAnswer.STATE));
-    long left = readings.left(service, state, answer.get(JAVA_INT, Layout.ServerAnswer.AGE), clock);
+    ConnectionState state = ConnectionState.of(answer.get(JAVA_INT, Layout.WhichResult.STATE));
+    long left = readings.left(service, state, answer.get(JAVA_INT, Layout.WhichResult.AGE), clock);
     long seconds = Math.max(0, left / clock.jiffiesPerSecond());
-    return switch (answer.get(JAVA_INT, Layout.ServerAnswer.CHOOSER)) {
+    return switch (answer.get(JAVA_INT, Layout.WhichResult.ORIGIN)) {
       case Layout.CHOSEN_BY_CONNECTION -> new Reason.Connection(state.shown(), seconds);
       case Layout.CHOSEN_BY_TEMPLATE -> new Reason.Persistence(seconds);
       default -> new Reason.Scheduled();

@@ -24,8 +24,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Traces packets that match a filter: {@code stages/trace.h} writes them into a ring, which holds
- * the newest {@value Layout#TRACE_RECORDS}. The programs write only while somebody asks.
+ * Traces packets that match a filter: {@code datapath/packet/trace.h} writes them into a ring,
+ * which holds the newest {@value Layout#TRACE_RECORDS}. The programs write only while somebody
+ * asks.
  *
  * <p>They know one filter. While several people watch different packets, they write down all, and
  * each gets his own.
@@ -62,7 +63,7 @@ public final class Tracer {
   public Trace trace(Filter wanted, int after, TableReader.Names names) {
     asked.put(wanted, System.nanoTime());
     choose();
-    int newest = SharedMemory.getInt(traceFilter, Layout.TraceFilter.SEEN);
+    int newest = SharedMemory.getInt(traceFilter, Layout.TraceFilter.MATCH_COUNT);
     if (after < 0) {
       return new Trace(newest, List.of(), 0);
     }
@@ -89,7 +90,7 @@ public final class Tracer {
 
   /** False: the packet was overwritten meanwhile, or is not yet written. */
   private boolean holds(long at, int number) {
-    return SharedMemory.getInt(records, at + Layout.TraceRecord.NUMBER) == number;
+    return SharedMemory.getInt(records, at + Layout.TraceRecord.SEQUENCE) == number;
   }
 
   /** Now and then: ends what nobody reads any more. */
@@ -132,7 +133,7 @@ public final class Tracer {
         JAVA_BYTE,
         Layout.TraceFilter.FAMILY,
         (byte) (host == null ? 0 : AddressBytes.family(host.address())));
-    traceFilter.set(JAVA_BYTE, Layout.TraceFilter.FRAMES, (byte) (wanted.frames() ? 1 : 0));
+    traceFilter.set(JAVA_BYTE, Layout.TraceFilter.CAPTURE_FRAMES, (byte) (wanted.frames() ? 1 : 0));
   }
 
   private Trace.Packet read(long at, TableReader.Names names, boolean withFrame) {
@@ -146,8 +147,8 @@ public final class Tracer {
         records.get(JAVA_INT, at + Layout.TraceRecord.BYTES),
         records.get(JAVA_INT, at + Layout.TraceRecord.IFINDEX),
         verdict(at),
-        names.service(records.get(JAVA_INT, at + Layout.TraceRecord.SERVICE)),
-        names.real(records.get(JAVA_INT, at + Layout.TraceRecord.REAL)),
+        names.service(records.get(JAVA_INT, at + Layout.TraceRecord.SERVICE_IDX)),
+        names.real(records.get(JAVA_INT, at + Layout.TraceRecord.REAL_IDX)),
         records.get(JAVA_LONG, at + Layout.TraceRecord.NANOS),
         withFrame ? frame(at) : null);
   }
@@ -155,7 +156,7 @@ public final class Tracer {
   /** A SYN that has moved is counted like any other, so only the trace has a word for it. */
   private String verdict(long at) {
     Verdict verdict = Verdict.of(records.get(JAVA_BYTE, at + Layout.TraceRecord.VERDICT));
-    boolean moved = records.get(JAVA_INT, at + Layout.TraceRecord.MOVED) != 0;
+    boolean moved = records.get(JAVA_INT, at + Layout.TraceRecord.REDISPATCHED) != 0;
     return moved && verdict.action() != Verdict.Action.DROP ? "redispatched" : verdict.label();
   }
 

@@ -45,7 +45,8 @@ public final class AccessLists {
       MemorySegment key = arena.allocate(Layout.AccessKey.SIZE, Integer.BYTES);
       boolean found = trie.anyKey(key);
       while (found) {
-        left.computeIfAbsent(key.get(JAVA_INT, Layout.AccessKey.SERVICE), _ -> new ArrayList<>())
+        left.computeIfAbsent(
+                key.get(JAVA_INT, Layout.AccessKey.SERVICE_IDX), _ -> new ArrayList<>())
             .add(key.toArray(JAVA_BYTE));
         found = trie.nextKey(key);
       }
@@ -132,7 +133,7 @@ public final class AccessLists {
   private static MemorySegment key(Arena arena, int service, Prefix prefix) {
     MemorySegment key = arena.allocate(Layout.AccessKey.SIZE, Integer.BYTES);
     key.set(JAVA_INT, Layout.AccessKey.BITS, Integer.SIZE + prefix.bits());
-    key.set(JAVA_INT, Layout.AccessKey.SERVICE, service);
+    key.set(JAVA_INT, Layout.AccessKey.SERVICE_IDX, service);
     byte[] address = prefix.address().getAddress();
     MemorySegment.copy(address, 0, key, JAVA_BYTE, Layout.AccessKey.ADDRESS, address.length);
     return key;

@@ -18,7 +18,7 @@ public final class AddressBytes {
   /** Secret odd factors of the client hashes. */
   public record Secrets(long flow, long first, long second) {
     public static Secrets of(MemorySegment config) {
-      return of(config, Layout.Config.FACTOR);
+      return of(config, Layout.Config.HASH_FACTOR);
     }
 
     /** Reads the secrets at another offset. */
@@ -89,14 +89,14 @@ public final class AddressBytes {
     return ByteBuffer.wrap(address).order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  /** An IPv6 address in the key of a service or server: {@code address_hash} of endpoint.h. */
+  /** An IPv6 address in the key of a service or server: {@code addr_hash} of endpoint.h. */
   public static int endpointHash(byte[] address) {
     ByteBuffer words = words(address);
-    long sum = words.getLong() * Layout.OTHER_HASH + words.getLong() * Layout.SERVICE_HASH;
+    long sum = words.getLong() * Layout.SECOND_HASH + words.getLong() * Layout.SERVICE_HASH;
     return (int) (sum >>> 32);
   }
 
-  /** An IPv6 client in the key of a connection: {@code client_hash} of flow.h. */
+  /** An IPv6 client in the key of a connection: {@code flow_client_hash6} of flow.h. */
   public static int clientHash(byte[] address, Secrets secrets) {
     ByteBuffer words = words(address);
     return clientHash(words.getLong(), words.getLong(), secrets);

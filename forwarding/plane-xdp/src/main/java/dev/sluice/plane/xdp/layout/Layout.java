@@ -44,7 +44,16 @@ public final class Layout {
   public static final int ST_SCTP_REJECTED = 28;
   public static final int ST_SCTP_CLOSED = 29;
   public static final int ST_SCTP_ESTABLISHED_NEW = 30;
-  public static final long WAY_IPV6 = 0x100000000000000L;
+  public static final int BLOCK_WAYS = 4096;
+  public static final int BLOCK_WORDS = 256;
+  public static final long KEY_LOCK = 0x8000000000000000L;
+  public static final int SERVICE_SHIFT = 48;
+  public static final int MAX_SERVICES = 32768;
+  public static final int REAL_MASK = 0xfffff;
+  public static final int STATE_SHIFT = 20;
+  public static final int STATE_MASK = 0x1f;
+  public static final int GENERATION_SHIFT = 25;
+  public static final int GENERATION_MASK = 0xfe000000;
   public static final int POLICY_SEQUENCE = 0;
   public static final int POLICY_RR = 1;
   public static final int POLICY_WRR = 2;
@@ -64,31 +73,34 @@ public final class Layout {
   public static final int POLICY_FALLBACK = 0x100;
   public static final int POLICY_PORT = 0x200;
   public static final int POLICY_ALL_LOAD = 0x400;
-  public static final int POLICY_REPEATS = 0x800;
-  public static final int SERVICE_USED = 1;
-  public static final int SERVICE_REMOVED = 2;
-  public static final int SERVICE_ONE_PACKET = 4;
-  public static final int SERVICE_LOST_DROP = 8;
-  public static final int SERVICE_LOST_RESET = 16;
-  public static final int SERVICE_LOST_RESCHEDULE = 32;
-  public static final int SERVICE_LISTED = 64;
-  public static final int SERVICE_STRANGERS = 128;
-  public static final int SERVICE_OWN_TIMES = 256;
-  public static final int SERVICE_SIP = 512;
-  public static final int SERVICE_BY_ROUTE = 1024;
-  public static final int SERVICE_PROXIED = 2048;
-  public static final int SERVICE_CALM = 4096;
-  public static final int SERVICE_REDISPATCH = 8192;
-  public static final int SERVICE_MAY_RECOVER = 65536;
-  public static final int SERVICE_PROBES_IDLE = 131072;
-  public static final int SERVICE_LOGGED = 262144;
-  public static final int SERVICE_LOCAL_SERVER = 16384;
-  public static final long AWAITING_NO_HOLD = 0x4000000000000000L;
-  public static final int HOP_RESOLVED = 1;
-  public static final int HOP_LOCAL = 2;
-  public static final int HOP_GATEWAY6 = 4;
-  public static final int HOP_BY_TC = 8;
-  public static final int HOP_IPSEC = 16;
+  public static final int POLICY_DETERMINISTIC = 0x800;
+  public static final int POOL_LINE = 16;
+  public static final int LBLC_MAX_MEMBERS = 16;
+  public static final long WAY_IPV6 = 0x100000000000000L;
+  public static final int SERVICE_USED = 0x1;
+  public static final int SERVICE_REMOVED = 0x2;
+  public static final int SERVICE_ONE_PACKET = 0x4;
+  public static final int SERVICE_LOST_DROP = 0x8;
+  public static final int SERVICE_LOST_RESET = 0x10;
+  public static final int SERVICE_LOST_RESCHEDULE = 0x20;
+  public static final int SERVICE_ACCESS_LIST = 0x40;
+  public static final int SERVICE_DEFAULT_ALLOW = 0x80;
+  public static final int SERVICE_CUSTOM_TIMEOUTS = 0x100;
+  public static final int SERVICE_SIP = 0x200;
+  public static final int SERVICE_BY_ROUTE = 0x400;
+  public static final int SERVICE_SYNPROXY = 0x800;
+  public static final int SERVICE_SYNPROXY_IDLE = 0x1000;
+  public static final int SERVICE_REDISPATCH = 0x2000;
+  public static final int SERVICE_MAY_RECOVER = 0x10000;
+  public static final int SERVICE_PROBES_IDLE = 0x20000;
+  public static final int SERVICE_LOGGED = 0x40000;
+  public static final int SERVICE_LOCAL_SERVER = 0x4000;
+  public static final int MAX_MARK_RULES = 64;
+  public static final int HOP_RESOLVED = 0x1;
+  public static final int HOP_LOCAL = 0x2;
+  public static final int HOP_GATEWAY6 = 0x4;
+  public static final int HOP_BY_TC = 0x8;
+  public static final int HOP_IPSEC = 0x10;
   public static final int HOP_MTU_SHIFT = 16;
   public static final int FROM_XDP = 0;
   public static final int FROM_TC = 1;
@@ -98,61 +110,48 @@ public final class Layout {
   public static final int TUNNEL_IPIP = 0;
   public static final int TUNNEL_GUE = 1;
   public static final int TUNNEL_GRE = 2;
-  public static final int TUNNEL_CHECKSUM = 1;
-  public static final int TUNNEL_REMOTE_CHECKSUM = 2;
-  public static final int REAL_USED = 1;
-  public static final int REAL_REMOVED = 2;
-  public static final int REAL_BY_ROUTE = 8;
-  public static final int REAL_LOST = 16;
-  public static final int REAL_DRAINED = 32;
-  public static final int REAL_ENDED = 64;
-  public static final int REAL_HOP = 4;
-  public static final int REAL_FULL = 128;
-  public static final int OWN_SHIFT = 24;
-  public static final int OWN_INACTIVE_SHIFT = 20;
-  public static final int OWN_COUNTER_BITS = 6;
-  public static final int OWN_HALF_OPEN = 63;
-  public static final int OWN_LOADS = 0;
-  public static final int OWN_COUNTERS = 1024;
-  public static final int OWN_TURNS = 1280;
-  public static final int OWN_PORTS = 1536;
-  public static final int OWN_SCANS = 1792;
-  public static final int OWN_GUARDS = 1920;
-  public static final int OWN_DEFENCE = 1984;
-  public static final int OWN_SPILLS = 1985;
-  public static final int OWN_HOLDING = 1986;
-  public static final int OWN_OPENINGS = 1987;
-  public static final int OWN_SLOTS = 2048;
-  public static final int POOL_LINE = 16;
-  public static final int BLOCK_WAYS = 4096;
-  public static final int BLOCK_WORDS = 256;
-  public static final long KEY_LOCK = 0x8000000000000000L;
-  public static final int SERVICE_SHIFT = 48;
-  public static final int MAX_SERVICES = 32768;
-  public static final int REAL_MASK = 0xfffff;
-  public static final int STATE_SHIFT = 20;
-  public static final int STATE_MASK = 0x1f;
-  public static final int GENERATION_SHIFT = 25;
-  public static final int GENERATION_MASK = 0xfe000000;
-  public static final int TELLS_NOTHING = 0;
-  public static final int TELLS_TOA = 1;
-  public static final int TELLS_PROXY_V1 = 2;
-  public static final int TELLS_PROXY_V2 = 3;
-  public static final int TELLS_SOURCE = 4;
-  public static final int TELLS_BARE = 5;
-  public static final int LOCALS = 1024;
-  public static final int GIVEN_SLOW = 0x8000;
-  public static final int GIVEN_PROXIED = 0x4000;
-  public static final int TOLD_SHIFT = 10;
-  public static final int TOLD_ALL = 0x3c00;
-  public static final int PROXY_NONE = 0;
-  public static final int PROXY_WAITING = 1;
-  public static final int PROXY_OPEN = 2;
-  public static final int CALL_BYTES = 256;
-  public static final int TRACE_RECORDS = 1024;
-  public static final int TRACE_FRAME = 1520;
+  public static final int TUNNEL_CHECKSUM = 0x1;
+  public static final int TUNNEL_REMOTE_CHECKSUM = 0x2;
+  public static final int REAL_USED = 0x1;
+  public static final int REAL_REMOVED = 0x2;
+  public static final int REAL_BY_ROUTE = 0x8;
+  public static final int REAL_LOST = 0x10;
+  public static final int REAL_DRAINED = 0x20;
+  public static final int REAL_DRAIN_EXPIRED = 0x40;
+  public static final int REAL_SECOND_HOP = 0x4;
+  public static final int REAL_FNAT = 0x80;
+  public static final int PERCPU_DELTA_SHIFT = 24;
+  public static final int PERCPU_INACTIVE_SHIFT = 20;
+  public static final int PERCPU_COUNTER_BITS = 6;
+  public static final int PERCPU_COUNTER_HALF_OPEN = 63;
+  public static final int PERCPU_SLOT_LOADS = 0;
+  public static final int PERCPU_SLOT_COUNTERS = 1024;
+  public static final int PERCPU_SLOT_CURSORS = 1280;
+  public static final int PERCPU_SLOT_LPORTS = 1536;
+  public static final int PERCPU_SLOT_SCANS = 1792;
+  public static final int PERCPU_SLOT_RATE_LIMITS = 1920;
+  public static final int PERCPU_SLOT_DROP_PACKET = 1984;
+  public static final int PERCPU_SLOT_OVERFLOWS = 1985;
+  public static final int PERCPU_SLOT_PENDING_CPUS = 1986;
+  public static final int PERCPU_SLOT_NEW_CONNS = 1987;
+  public static final int PERCPU_SLOTS = 2048;
+  public static final int CLIENT_ADDR_NONE = 0;
+  public static final int CLIENT_ADDR_TOA = 1;
+  public static final int CLIENT_ADDR_PROXY_V1 = 2;
+  public static final int CLIENT_ADDR_PROXY_V2 = 3;
+  public static final int CLIENT_ADDR_AS_SOURCE = 4;
+  public static final int CLIENT_ADDR_STRIP_PAYLOAD = 5;
+  public static final int MAX_LOCAL_ADDRS = 1024;
+  public static final int LPORT_SLOW_PATH = 0x8000;
+  public static final int LPORT_SYNPROXY = 0x4000;
+  public static final int DELIVERY_METHOD_SHIFT = 10;
+  public static final int DELIVERY_BITS = 0x3c00;
+  public static final int SYNPROXY_NONE = 0;
+  public static final int SYNPROXY_WAITING = 1;
+  public static final int SYNPROXY_OPEN = 2;
+  public static final int MAX_CALL_ID_BYTES = 256;
   public static final int HANDSHAKES = 16384;
-  public static final int SERVERS_TRIED = 3;
+  public static final int MAX_SERVERS_TRIED = 3;
   public static final int OPTION_WORDS = 6;
   public static final int HANDSHAKE_UNANSWERED = 0;
   public static final int HANDSHAKE_REFUSED = 1;
@@ -161,56 +160,57 @@ public final class Layout {
   public static final int HANDSHAKE_REUSED = 1;
   public static final int HANDSHAKE_PROXIED = 2;
   public static final int SIGNAL_FAILURES = 0;
-  public static final int SIGNAL_REFUSED_PROXY = 1;
+  public static final int SIGNAL_REFUSED_SYNPROXY = 1;
   public static final int SIGNAL_REFUSED_DATAGRAM = 2;
   public static final int SIGNAL_COLLISION = 3;
   public static final int SIGNAL_PORT_SHIFT = 48;
   public static final int USED_HOPS = 4096;
   public static final int USED_HOP_STRIDE = 1021;
   public static final int PREFIX_WORDS = 1024;
-  public static final int DEVICE_TX = 1;
-  public static final int DEVICE_XMIT = 2;
-  public static final int DEVICE_XDP = 4;
-  public static final int DEVICE_VLAN0 = 8;
-  public static final int DEVICE_SENDER = 16;
+  public static final int DEVICE_TX = 0x1;
+  public static final int DEVICE_XMIT = 0x2;
+  public static final int DEVICE_XDP = 0x4;
+  public static final int DEVICE_VLAN0 = 0x8;
+  public static final int DEVICE_SENDER = 0x10;
   public static final int DEVICES = 4096;
-  public static final int RULES = 64;
-  public static final int PLACE_MEMBERS = 16;
   public static final int TRUSTED_LISTS = 0x10000;
   public static final int DIRECTOR_MACS = 32774;
-  public static final int BLOCKS_OF_ALL = 32768;
-  public static final int BUCKET_SETS = 8192;
-  public static final int FEATURE_RULES = 1;
-  public static final int FEATURE_FTP = 2;
-  public static final int FEATURE_PORTS = 4;
-  public static final int FEATURE_TIMES = 8;
-  public static final int FEATURE_CALLS = 32;
-  public static final int FEATURE_TRACE = 16;
-  public static final int FEATURE_IPSEC = 64;
-  public static final int FEATURE_TRACKED = 128;
-  public static final int FEATURE_PUBLISHED = 256;
-  public static final int FEATURE_LOG = 4096;
-  public static final int FEATURE_FULL = 512;
-  public static final int FEATURE_REDISPATCH = 1024;
-  public static final int FEATURE_BLOCKS = 2048;
+  public static final int GLOBAL_BLOCK_LIST = 32768;
+  public static final int TOKEN_BUCKET_SETS = 8192;
+  public static final int TRACE_RECORDS = 1024;
+  public static final int TRACE_FRAME = 1520;
+  public static final int FEATURE_MARK_RULES = 0x1;
+  public static final int FEATURE_FTP = 0x2;
+  public static final int FEATURE_ALL_PORTS = 0x4;
+  public static final int FEATURE_CUSTOM_TIMEOUTS = 0x8;
+  public static final int FEATURE_SIP = 0x20;
+  public static final int FEATURE_TRACE = 0x10;
+  public static final int FEATURE_IPSEC = 0x40;
+  public static final int FEATURE_KERNEL_CT = 0x80;
+  public static final int FEATURE_PUBLISHED = 0x100;
+  public static final int FEATURE_LOG = 0x1000;
+  public static final int FEATURE_FNAT = 0x200;
+  public static final int FEATURE_REDISPATCH = 0x400;
+  public static final int FEATURE_BLOCK_LIST = 0x800;
   public static final int NO_FAST_PATH = 17;
-  public static final int KNOB_SLOPPY_TCP = 1;
-  public static final int KNOB_SECURE_TCP = 2;
-  public static final int KNOB_EXPIRE_NODEST = 4;
-  public static final int KNOB_EXPIRE_QUIESCENT = 8;
-  public static final int KNOB_SLOPPY_SCTP = 16;
-  public static final int KNOB_CACHE_BYPASS = 32;
-  public static final int KNOB_NAT_ICMP_SEND = 64;
-  public static final int KNOB_SCHEDULE_ICMP = 128;
+  public static final int KNOB_SLOPPY_TCP = 0x1;
+  public static final int KNOB_SECURE_TCP = 0x2;
+  public static final int KNOB_EXPIRE_NODEST = 0x4;
+  public static final int KNOB_EXPIRE_QUIESCENT = 0x8;
+  public static final int KNOB_SLOPPY_SCTP = 0x10;
+  public static final int KNOB_CACHE_BYPASS = 0x20;
+  public static final int KNOB_NAT_ICMP_SEND = 0x40;
+  public static final int KNOB_SCHEDULE_ICMP = 0x80;
   public static final int KNOB_NO_PMTU_DISC = 0x100;
   public static final int KNOB_MIGRATING = 0x200;
-  public static final int KNOB_AWAITING = 0x400;
-  public static final int KNOB_SYNCED = 0x800;
-  public static final int KNOB_RECORDS = 0x1000;
+  public static final int KNOB_AWAITING_SYNC = 0x400;
+  public static final int KNOB_SYNC_ENABLED = 0x800;
+  public static final int KNOB_SYNC_RECORDS = 0x1000;
+  public static final long AWAIT_SYNC_NO_HOLD = 0x4000000000000000L;
   public static final int LOG_RING_BYTES = 0x800000;
   public static final int LOG_LOSS_ROWS = 64;
-  public static final int RECIPIENTS = 16;
-  public static final int SIGHTING_SETS = 4096;
+  public static final int MAX_RECIPIENTS = 16;
+  public static final int FIRST_SEEN_SETS = 4096;
   public static final int RECORD_PROBE = 0;
   public static final int RECORD_CONNECTION = 1;
   public static final int RECORD_PAUSED = 2;
@@ -220,38 +220,38 @@ public final class Layout {
   public static final int PROGRAM_ICMP6 = 1;
   public static final int PROGRAM_IPV4 = 2;
   public static final int PROGRAM_ICMP = 3;
-  public static final int PROGRAM_FIRST = 4;
-  public static final int PROGRAM_TRACKED = 5;
-  public static final int PROGRAM_SOURCE = 6;
-  public static final int PROGRAM_RETURN = 8;
-  public static final int PROGRAM_TELL = 10;
-  public static final int PROGRAM_COOKIE = 11;
-  public static final int PROGRAM_CALL = 13;
-  public static final int PROGRAM_ANSWER = 15;
-  public static final int PROGRAM_REPLAY = 17;
-  public static final int LINES_AT_MOST = 1024;
+  public static final int PROGRAM_FAST_PATH = 4;
+  public static final int PROGRAM_KERNEL_CT = 5;
+  public static final int PROGRAM_FNAT_REQUEST = 6;
+  public static final int PROGRAM_FNAT_REPLY = 8;
+  public static final int PROGRAM_CLIENT_ADDR = 10;
+  public static final int PROGRAM_SYNPROXY_COOKIE = 11;
+  public static final int PROGRAM_SYNPROXY_CONNECT = 13;
+  public static final int PROGRAM_SYNPROXY_SYNACK = 15;
+  public static final int PROGRAM_SYN_REPLAY = 17;
+  public static final int MAX_POOL_LINES = 1024;
   public static final long SERVICE_HASH = 0x9e3779b97f4a7c15L;
-  public static final long OTHER_HASH = 0xd6e8feb86659fd93L;
+  public static final long SECOND_HASH = 0xd6e8feb86659fd93L;
   public static final int SET_SHIFT = 40;
-  public static final int SPILL = 2;
-  public static final int FORMER = 18;
+  public static final int CHOICE_OVERFLOW = 2;
+  public static final int CHOICE_BEFORE_RESIZE = 18;
   public static final int IPSEC_TO = 32770;
   public static final int IPSEC_FROM = 32772;
   public static final int IPSEC_BYTES = 128;
   public static final int MIGRATED_ESTABLISHED = 0;
   public static final int MIGRATED_HALF_OPEN = 1;
-  public static final int MIGRATED_FOREIGN = 2;
+  public static final int MIGRATED_FROM_PEER = 2;
   public static final int MIGRATED_RECORDED = 3;
   public static final int MIGRATED_UNDATED = 4;
-  public static final int CONNS_AT_ONCE = 96;
-  public static final int ONE_RECYCLED = 0x100;
-  public static final int OUTCOME_NO_ROOM = 0;
-  public static final int OUTCOME_ENTERED = 1;
+  public static final int MIGRATE_CONN_BATCH = 96;
+  public static final int MIGRATE_ONE_RECYCLED = 0x100;
+  public static final int OUTCOME_TABLE_FULL = 0;
+  public static final int OUTCOME_INSERTED = 1;
   public static final int OUTCOME_CLASHED = 2;
   public static final int OUTCOME_RECYCLED = 3;
-  public static final int PORTS_AT_ONCE = 48;
-  public static final int TOTALS_AT_ONCE = 48;
-  public static final int SETS_AT_ONCE = 64;
+  public static final int MIGRATE_PORT_BATCH = 48;
+  public static final int MIGRATE_TOTAL_BATCH = 48;
+  public static final int REHASH_SET_BATCH = 64;
   public static final String SERVICE_TABLE_MAP = "service_table";
   public static final String NAT_TABLE_MAP = "nat_table";
   public static final String SERVICES_MAP = "services";
@@ -381,190 +381,12 @@ public final class Layout {
     private Address() {}
   }
 
-  /** {@code struct service_way}. */
-  public static final class ServiceWay {
-    public static final int SIZE = 16;
-    public static final int KEY = 0; // __u64
-    public static final int SERVICE = 8; // __u32
-    public static final int FULL_NAT = 12; // __u32
-
-    private ServiceWay() {}
-  }
-
-  /** {@code struct service_bucket}. */
-  public static final class ServiceBucket {
-    public static final int SIZE = 64;
-    public static final int WAY = 0; // struct service_way[4]
-
-    private ServiceBucket() {}
-  }
-
-  /** {@code struct ring}. */
-  public static final class Ring {
-    public static final int SIZE = 24;
-    public static final int BASE = 0; // __u32
-    public static final int PREAMBLE = 4; // __u32
-    public static final int PERIOD = 8; // __u32
-    public static final int POLICY = 12; // __u32
-    public static final int NEXT = 16; // __u64
-
-    private Ring() {}
-  }
-
-  /** {@code struct service}. */
-  public static final class Service {
-    public static final int SIZE = 192;
-    public static final int FLAGS = 0; // __u32
-    public static final int ACTIVE = 4; // __u32
-    public static final int RING = 8; // struct ring[2]
-    public static final int PERSISTENCE = 56; // __u32
-    public static final int CLIENT_MASK = 60; // __u32
-    public static final int KEY = 64; // __u64
-    public static final int RETIRED_CONNECTIONS = 72; // __u64
-    public static final int RETIRED_PACKETS = 80; // __u64
-    public static final int RETIRED_BYTES = 88; // __u64
-    public static final int TOP = 96; // __u32[2]
-    public static final int RETIRED_OUT_PACKETS = 104; // __u64
-    public static final int RETIRED_OUT_BYTES = 112; // __u64
-    public static final int EPOCH = 120; // __u32
-    public static final int BEGUN = 124; // __u32
-    public static final int ADDRESS = 128; // struct address
-    public static final int FAMILY = 144; // __u8
-    public static final int PROTOCOL = 145; // __u8
-    public static final int PORT = 146; // __u16
-    public static final int CLIENT_PREFIX = 148; // __u8
-    public static final int UNSHARED = 149; // __u8
-    public static final int FTP = 150; // __u8
-    public static final int ELSEWHERE = 151; // __u8
-    public static final int MARK = 152; // __u32
-    public static final int HALF_OPEN = 156; // __u32
-    public static final int OWN_TIME = 160; // __u32[3]
-    public static final int CLIENT_LIMIT = 172; // __u32
-    public static final int GUARD = 176; // __u32
-    public static final int GUARD_BEGIN = 180; // __u32
-    public static final int GUARD_COUNT = 184; // __u32
-    public static final int HASHED = 188; // __u32
-
-    private Service() {}
-  }
-
-  /** {@code struct hop}. */
-  public static final class Hop {
-    public static final int SIZE = 20;
-    public static final int DST = 0; // __u8[6]
-    public static final int SRC = 6; // __u8[6]
-    public static final int IFINDEX = 12; // __u32
-    public static final int FLAGS = 16; // __u32
-
-    private Hop() {}
-  }
-
-  /** {@code struct plain_hop}. */
-  public static final class PlainHop {
-    public static final int SIZE = 24;
-    public static final int DST = 0; // __u8[6]
-    public static final int SRC = 6; // __u8[6]
-    public static final int IFINDEX = 12; // __u32
-    public static final int MTU = 16; // __u16[2]
-
-    private PlainHop() {}
-  }
-
-  /** {@code struct tunnel}. */
-  public static final class Tunnel {
-    public static final int SIZE = 40;
-    public static final int SOURCE = 0; // struct address
-    public static final int ADDRESS = 16; // struct address
-    public static final int PORT = 32; // __u16
-    public static final int KIND = 34; // __u8
-    public static final int FLAGS = 35; // __u8
-    public static final int IPV6 = 36; // __u8
-
-    private Tunnel() {}
-  }
-
-  /** {@code struct real}. */
-  public static final class Real {
-    public static final int SIZE = 128;
-    public static final int PLAIN = 0; // struct plain_hop
-    public static final int HOP = 24; // struct hop[2]
-    public static final int ADDRESS = 64; // struct address
-    public static final int GATEWAY = 80; // struct address[2]
-    public static final int PORT = 112; // __u16
-    public static final int METHOD = 114; // __u8
-    public static final int FLAGS = 115; // __u8
-    public static final int SERVICE = 116; // __u32
-    public static final int WEIGHT = 120; // __u32
-    public static final int FAMILY = 124; // __u8
-    public static final int PAUSED = 125; // __u8
-
-    private Real() {}
-  }
-
-  /** {@code struct load}. */
-  public static final class Load {
-    public static final int SIZE = 32;
-    public static final int ACTIVE = 0; // __u64
-    public static final int INACTIVE = 8; // __u64
-    public static final int UPPER = 16; // __u32
-    public static final int LOWER = 20; // __u32
-    public static final int OVERLOADED = 24; // __u32
-    public static final int SAME = 28; // __u32
-
-    private Load() {}
-  }
-
-  /** {@code struct own}. */
-  public static final class Own {
-    public static final int SIZE = 32;
-    public static final int HELD = 0; // __u64
-    public static final int VALUE = 8; // __u64
-    public static final int TICK = 16; // __u32
-    public static final int USES = 20; // __u32
-    public static final int MET = 24; // __u16
-    public static final int LEFT = 26; // __u16
-    public static final int ENOUGH = 28; // __u16
-    public static final int SHORTAGE = 30; // __u16
-
-    private Own() {}
-  }
-
-  /** {@code struct busy_mark}. */
-  public static final class BusyMark {
+  /** {@code struct conn_lock}. */
+  public static final class ConnLock {
     public static final int SIZE = 8;
-    public static final int PROCESSOR = 0; // __u32
-    public static final int TICK = 4; // __u32
+    public static final int LOCKED = 0; // __u64
 
-    private BusyMark() {}
-  }
-
-  /** {@code struct lock}. */
-  public static final class Lock {
-    public static final int SIZE = 8;
-    public static final int HELD = 0; // __u64
-
-    private Lock() {}
-  }
-
-  /** {@code struct traffic}. */
-  public static final class Traffic {
-    public static final int SIZE = 48;
-    public static final int CONNECTIONS = 0; // __u64
-    public static final int PACKETS = 8; // __u64
-    public static final int FAST_PACKETS = 16; // __u64
-    public static final int BYTES = 24; // __u64
-    public static final int OUT_PACKETS = 32; // __u64
-    public static final int OUT_BYTES = 40; // __u64
-
-    private Traffic() {}
-  }
-
-  /** {@code struct pool_line}. */
-  public static final class PoolLine {
-    public static final int SIZE = 64;
-    public static final int PICK = 0; // __u32[16]
-
-    private PoolLine() {}
+    private ConnLock() {}
   }
 
   /** {@code struct conn}. */
@@ -572,7 +394,7 @@ public final class Layout {
     public static final int SIZE = 16;
     public static final int KEY = 0; // __u64
     public static final int META = 8; // __u32
-    public static final int SEEN = 12; // __u32
+    public static final int LAST_SEEN = 12; // __u32
 
     private Conn() {}
   }
@@ -597,173 +419,255 @@ public final class Layout {
   public static final class WayFlags {
     public static final int SIZE = 16;
     public static final int CHANGED = 0; // __u64
-    public static final int COPIED = 8; // __u64
+    public static final int FROM_PEER = 8; // __u64
 
     private WayFlags() {}
   }
 
-  /** {@code struct source}. */
-  public static final class Source {
-    public static final int SIZE = 16;
-    public static final int NEXT = 0; // __u32
-    public static final int RANGE = 4; // __u32
-    public static final int TELLS = 8; // __u32
-    public static final int ROOM = 12; // __u16
-    public static final int NARROW = 14; // __u8
-    public static final int UNSTAMPED = 15; // __u8
+  /** {@code struct sched_ring}. */
+  public static final class SchedRing {
+    public static final int SIZE = 24;
+    public static final int BASE = 0; // __u32
+    public static final int PREAMBLE = 4; // __u32
+    public static final int PERIOD = 8; // __u32
+    public static final int POLICY = 12; // __u32
+    public static final int CURSOR = 16; // __u64
 
-    private Source() {}
+    private SchedRing() {}
   }
 
-  /** {@code struct given_port}. */
-  public static final class GivenPort {
-    public static final int SIZE = 8;
-    public static final int PORT = 0; // __u16
-    public static final int LOCAL = 2; // __u16
-    public static final int OWNER = 4; // __u32
-
-    private GivenPort() {}
-  }
-
-  /** {@code struct given_set}. */
-  public static final class GivenSet {
-    public static final int SIZE = 32;
-    public static final int WAY = 0; // struct given_port[4]
-
-    private GivenSet() {}
-  }
-
-  /** {@code struct local_port}. */
-  public static final class LocalPort {
+  /** {@code struct pool_line}. */
+  public static final class PoolLine {
     public static final int SIZE = 64;
-    public static final int KEY = 0; // __u64
-    public static final int CLIENT = 8; // struct address
-    public static final int REAL = 24; // __u32
-    public static final int SEEN = 28; // __u16
-    public static final int PHASE = 30; // __u16
-    public static final int PORT = 32; // __u16
-    public static final int LOCAL = 34; // __u16
-    public static final int ADDRESS = 34; // __u16, bits 0-9
-    public static final int METHOD = 35; // __u16, bits 2-3
-    public static final int SENT = 35; // __u16, bits 4-4
-    public static final int AWAITED = 35; // __u16, bits 5-5
-    public static final int PROXIED = 35; // __u16, bits 6-6
-    public static final int SLOW = 35; // __u16, bits 7-7
-    public static final int SEQUENCE = 36; // __u32
-    public static final int STAMP = 40; // __u32
-    public static final int ANSWER = 44; // __u32
-    public static final int ENDS = 48; // __u32
-    public static final int EARLY_COOKIE = 52; // __u32
-    public static final int LAST_STAMP = 52; // __u32
-    public static final int SERVER_PORT = 56; // __u16
-    public static final int PROTOCOL = 58; // __u8
-    public static final int HEADER = 59; // __u8, bits 0-6
-    public static final int UNCONFIRMED = 59; // __u8, bits 7-7
-    public static final int FIRST = 60; // __u32
-    public static final int COOKIE = 60; // __u32
+    public static final int REAL_IDX = 0; // __u32[16]
 
-    private LocalPort() {}
+    private PoolLine() {}
   }
 
-  /** {@code struct proxied_port}. */
-  public static final class ProxiedPort {
+  /** {@code struct lblc_key}. */
+  public static final class LblcKey {
+    public static final int SIZE = 24;
+    public static final int SERVICE_IDX = 0; // __u32
+    public static final int EPOCH = 4; // __u32
+    public static final int ADDRESS = 8; // __u32[4]
+
+    private LblcKey() {}
+  }
+
+  /** {@code struct lblc_entry}. */
+  public static final class LblcEntry {
+    public static final int SIZE = 80;
+    public static final int COUNT = 0; // __u32
+    public static final int USED_AT = 4; // __u32
+    public static final int CHANGED_AT = 8; // __u32
+    public static final int MEMBER = 16; // __u32[16]
+
+    private LblcEntry() {}
+  }
+
+  /** {@code struct service_way}. */
+  public static final class ServiceWay {
     public static final int SIZE = 16;
-    public static final int COOKIE_STAMP = 0; // __u32
-    public static final int ANSWER_STAMP = 0; // __u32
-    public static final int WINDOW = 4; // __u16
-    public static final int OFFER = 6; // __u8
-    public static final int STATE = 7; // __u8
-    public static final int SINCE = 8; // __u32
-    public static final int STAMP = 12; // __u32
-    public static final int ORIGINAL_FIRST = 12; // __u32
+    public static final int KEY = 0; // __u64
+    public static final int INDEX = 8; // __u32
+    public static final int FNAT_HINT = 12; // __u32
 
-    private ProxiedPort() {}
+    private ServiceWay() {}
   }
 
-  /** {@code struct call}. */
-  public static final class Call {
-    public static final int SIZE = 276;
-    public static final int CLIENT = 0; // struct address
-    public static final int BYTES = 16; // __u32
-    public static final int ID = 20; // __u8[256]
+  /** {@code struct service_bucket}. */
+  public static final class ServiceBucket {
+    public static final int SIZE = 64;
+    public static final int WAY = 0; // struct service_way[4]
 
-    private Call() {}
+    private ServiceBucket() {}
   }
 
-  /** {@code struct trace_filter}. */
-  public static final class TraceFilter {
+  /** {@code struct service}. */
+  public static final class Service {
+    public static final int SIZE = 192;
+    public static final int FLAGS = 0; // __u32
+    public static final int ACTIVE_RING = 4; // __u32
+    public static final int RING = 8; // struct sched_ring[2]
+    public static final int PERSISTENCE = 56; // __u32
+    public static final int CLIENT_MASK = 60; // __u32
+    public static final int KEY = 64; // __u64
+    public static final int RETIRED_CONNECTIONS = 72; // __u64
+    public static final int RETIRED_PACKETS = 80; // __u64
+    public static final int RETIRED_BYTES = 88; // __u64
+    public static final int WRR_TOP_LEVEL = 96; // __u32[2]
+    public static final int RETIRED_OUT_PACKETS = 104; // __u64
+    public static final int RETIRED_OUT_BYTES = 112; // __u64
+    public static final int EPOCH = 120; // __u32
+    public static final int EPOCH_START = 124; // __u32
+    public static final int ADDRESS = 128; // struct address
+    public static final int FAMILY = 144; // __u8
+    public static final int PROTOCOL = 145; // __u8
+    public static final int PORT = 146; // __u16
+    public static final int CLIENT_PREFIX = 148; // __u8
+    public static final int NO_SYNC = 149; // __u8
+    public static final int FTP = 150; // __u8
+    public static final int SERVED_BY_PEER = 151; // __u8
+    public static final int MARK = 152; // __u32
+    public static final int HALF_OPEN = 156; // __u32
+    public static final int TIMEOUT = 160; // __u32[3]
+    public static final int CLIENT_RATE_LIMIT = 172; // __u32
+    public static final int RATE_LIMIT = 176; // __u32
+    public static final int RATE_WINDOW_START = 180; // __u32
+    public static final int RATE_COUNT = 184; // __u32
+    public static final int LAST_STATELESS_SYN = 188; // __u32
+
+    private Service() {}
+  }
+
+  /** {@code struct mark_rule}. */
+  public static final class MarkRule {
+    public static final int SIZE = 96;
+    public static final int SERVICE_IDX = 0; // __u32
+    public static final int IFINDEX = 4; // __u32
+    public static final int SOURCE = 8; // __u32[4]
+    public static final int SOURCE_MASK = 24; // __u32[4]
+    public static final int DESTINATION = 40; // __u32[4]
+    public static final int DESTINATION_MASK = 56; // __u32[4]
+    public static final int SOURCE_PORTS = 72; // __u16[2]
+    public static final int DESTINATION_PORTS = 76; // __u16[2]
+    public static final int PROTOCOL = 80; // __u8
+    public static final int FAMILY = 81; // __u8
+
+    private MarkRule() {}
+  }
+
+  /** {@code struct next_hop}. */
+  public static final class NextHop {
+    public static final int SIZE = 20;
+    public static final int DST = 0; // __u8[6]
+    public static final int SRC = 6; // __u8[6]
+    public static final int IFINDEX = 12; // __u32
+    public static final int FLAGS = 16; // __u32
+
+    private NextHop() {}
+  }
+
+  /** {@code struct dr_hop}. */
+  public static final class DrHop {
+    public static final int SIZE = 24;
+    public static final int DST = 0; // __u8[6]
+    public static final int SRC = 6; // __u8[6]
+    public static final int IFINDEX = 12; // __u32
+    public static final int MTU = 16; // __u16[2]
+
+    private DrHop() {}
+  }
+
+  /** {@code struct tunnel}. */
+  public static final class Tunnel {
     public static final int SIZE = 40;
-    public static final int ADDRESS = 0; // struct address
-    public static final int MASK = 16; // struct address
-    public static final int SEEN = 32; // __u32
-    public static final int PORT = 36; // __u16
-    public static final int FAMILY = 38; // __u8
-    public static final int FRAMES = 39; // __u8
-
-    private TraceFilter() {}
-  }
-
-  /** {@code struct trace_record}. */
-  public static final class TraceRecord {
-    public static final int SIZE = 1600;
     public static final int SOURCE = 0; // struct address
-    public static final int DESTINATION = 16; // struct address
-    public static final int NUMBER = 32; // __u32
-    public static final int SERVICE = 36; // __u32
-    public static final int REAL = 40; // __u32
-    public static final int IFINDEX = 44; // __u32
-    public static final int BYTES = 48; // __u32
-    public static final int SOURCE_PORT = 52; // __u16
-    public static final int DESTINATION_PORT = 54; // __u16
-    public static final int PROTOCOL = 56; // __u8
-    public static final int VERDICT = 57; // __u8
-    public static final int FAMILY = 58; // __u8
-    public static final int MOVED = 60; // __u32
-    public static final int NANOS = 64; // __u64
-    public static final int FRAME_BYTES = 72; // __u32
-    public static final int CAPTURED = 76; // __u32
-    public static final int FRAME = 80; // __u8[1520]
+    public static final int ADDRESS = 16; // struct address
+    public static final int PORT = 32; // __u16
+    public static final int KIND = 34; // __u8
+    public static final int FLAGS = 35; // __u8
+    public static final int IPV6 = 36; // __u8
 
-    private TraceRecord() {}
+    private Tunnel() {}
   }
 
-  /** {@code struct trace_draft}. */
-  public static final class TraceDraft {
-    public static final int SIZE = 2128;
-    public static final int RECORD = 0; // struct trace_record
-    public static final int SLACK = 1600; // __u8[528]
+  /** {@code struct real}. */
+  public static final class Real {
+    public static final int SIZE = 128;
+    public static final int DR_HOP = 0; // struct dr_hop
+    public static final int HOP = 24; // struct next_hop[2]
+    public static final int ADDRESS = 64; // struct address
+    public static final int GATEWAY = 80; // struct address[2]
+    public static final int PORT = 112; // __u16
+    public static final int METHOD = 114; // __u8
+    public static final int FLAGS = 115; // __u8
+    public static final int SERVICE_IDX = 116; // __u32
+    public static final int WEIGHT = 120; // __u32
+    public static final int FAMILY = 124; // __u8
+    public static final int PAUSED = 125; // __u8
 
-    private TraceDraft() {}
+    private Real() {}
   }
 
-  /** {@code struct datagram}. */
-  public static final class Datagram {
+  /** {@code struct real_load}. */
+  public static final class RealLoad {
+    public static final int SIZE = 32;
+    public static final int ACTIVE = 0; // __u64
+    public static final int INACTIVE = 8; // __u64
+    public static final int UPPER_THRESHOLD = 16; // __u32
+    public static final int LOWER_THRESHOLD = 20; // __u32
+    public static final int OVERLOADED = 24; // __u32
+    public static final int NEXT_ALIAS_IDX = 28; // __u32
+
+    private RealLoad() {}
+  }
+
+  /** {@code struct traffic}. */
+  public static final class Traffic {
+    public static final int SIZE = 48;
+    public static final int CONNECTIONS = 0; // __u64
+    public static final int PACKETS = 8; // __u64
+    public static final int FAST_PACKETS = 16; // __u64
+    public static final int BYTES = 24; // __u64
+    public static final int OUT_PACKETS = 32; // __u64
+    public static final int OUT_BYTES = 40; // __u64
+
+    private Traffic() {}
+  }
+
+  /** {@code struct percpu_slot}. */
+  public static final class PercpuSlot {
+    public static final int SIZE = 32;
+    public static final int PENDING = 0; // __u64
+    public static final int CURSOR = 8; // __u64
+    public static final int TICK = 16; // __u32
+    public static final int USES = 20; // __u32
+    public static final int CONTENTION = 24; // __u16
+    public static final int RESERVED = 26; // __u16
+    public static final int ACCEPTED_USAGE = 28; // __u16
+    public static final int SHORTAGE_COUNT = 30; // __u16
+
+    private PercpuSlot() {}
+  }
+
+  /** {@code struct busy_mark}. */
+  public static final class BusyMark {
+    public static final int SIZE = 8;
+    public static final int CPU = 0; // __u32
+    public static final int TICK = 4; // __u32
+
+    private BusyMark() {}
+  }
+
+  /** {@code struct frag_key}. */
+  public static final class FragKey {
     public static final int SIZE = 40;
     public static final int SOURCE = 0; // struct address
     public static final int DESTINATION = 16; // struct address
     public static final int ID = 32; // __u32
     public static final int PROTOCOL = 36; // __u32
 
-    private Datagram() {}
+    private FragKey() {}
   }
 
-  /** {@code struct trail}. */
-  public static final class Trail {
+  /** {@code struct frag_entry}. */
+  public static final class FragEntry {
     public static final int SIZE = 32;
-    public static final int REAL = 0; // __u32
-    public static final int SERVICE = 4; // __u32
-    public static final int SEEN = 8; // __u32
+    public static final int REAL_IDX = 0; // __u32
+    public static final int SERVICE_IDX = 4; // __u32
+    public static final int LAST_SEEN = 8; // __u32
     public static final int NAT = 12; // __u32
-    public static final int SOURCE = 16; // struct address
+    public static final int ADDRESS = 16; // struct address
 
-    private Trail() {}
+    private FragEntry() {}
   }
 
   /** {@code struct nat_client}. */
   public static final class NatClient {
     public static final int SIZE = 28;
     public static final int CLIENT = 0; // struct address
-    public static final int REAL = 16; // __u32
+    public static final int REAL_IDX = 16; // __u32
     public static final int CLIENT_PORT = 20; // __u16
     public static final int SERVER_PORT = 22; // __u16
     public static final int PROTOCOL = 24; // __u32
@@ -780,68 +684,156 @@ public final class Layout {
     private VirtualEndpoint() {}
   }
 
-  /** {@code union progress}. */
-  public static final class Progress {
+  /** {@code struct fnat_source}. */
+  public static final class FnatSource {
+    public static final int SIZE = 16;
+    public static final int PORT_CURSOR = 0; // __u32
+    public static final int ADDR_RANGE = 4; // __u32
+    public static final int ADDR_METHOD = 8; // __u32
+    public static final int HEADER_RESERVE = 12; // __u16
+    public static final int LOW_MTU = 14; // __u8
+    public static final int NO_TIMESTAMPS = 15; // __u8
+
+    private FnatSource() {}
+  }
+
+  /** {@code struct conn_lport}. */
+  public static final class ConnLport {
+    public static final int SIZE = 8;
+    public static final int PORT = 0; // __u16
+    public static final int ADDR_FLAGS = 2; // __u16
+    public static final int OWNER_TAG = 4; // __u32
+
+    private ConnLport() {}
+  }
+
+  /** {@code struct conn_lport_set}. */
+  public static final class ConnLportSet {
+    public static final int SIZE = 32;
+    public static final int WAY = 0; // struct conn_lport[4]
+
+    private ConnLportSet() {}
+  }
+
+  /** {@code struct local_port}. */
+  public static final class LocalPort {
+    public static final int SIZE = 64;
+    public static final int KEY = 0; // __u64
+    public static final int CLIENT = 8; // struct address
+    public static final int REAL_IDX = 24; // __u32
+    public static final int LAST_EVENT = 28; // __u16
+    public static final int PHASE = 30; // __u16
+    public static final int PORT = 32; // __u16
+    public static final int ADDR_FLAGS = 34; // __u16
+    public static final int ADDR_IDX = 34; // __u16, bits 0-9
+    public static final int ADDR_METHOD = 35; // __u16, bits 2-3
+    public static final int ADDR_SENT = 35; // __u16, bits 4-4
+    public static final int ADDR_UNACKED = 35; // __u16, bits 5-5
+    public static final int PROXIED = 35; // __u16, bits 6-6
+    public static final int SLOW_PATH = 35; // __u16, bits 7-7
+    public static final int SEQ_DELTA = 36; // __u32
+    public static final int TSVAL_DELTA = 40; // __u32
+    public static final int REPLY_SEQ_DELTA = 44; // __u32
+    public static final int CLOSE_INFO = 48; // __u32
+    public static final int EARLY_COOKIE = 52; // __u32
+    public static final int LAST_TSVAL = 52; // __u32
+    public static final int SERVER_PORT = 56; // __u16
+    public static final int PROTOCOL = 58; // __u8
+    public static final int HEADER_LEN = 59; // __u8, bits 0-6
+    public static final int UNCONFIRMED = 59; // __u8, bits 7-7
+    public static final int FIRST_SEQ = 60; // __u32
+    public static final int COOKIE = 60; // __u32
+
+    private LocalPort() {}
+  }
+
+  /** {@code struct synproxy_port}. */
+  public static final class SynproxyPort {
+    public static final int SIZE = 16;
+    public static final int COOKIE_TSVAL = 0; // __u32
+    public static final int REPLY_TSVAL_DELTA = 0; // __u32
+    public static final int WINDOW = 4; // __u16
+    public static final int SYN_OPTIONS = 6; // __u8
+    public static final int STATE = 7; // __u8
+    public static final int SYN_SENT_AT = 8; // __u32
+    public static final int CLIENT_TSVAL = 12; // __u32
+    public static final int ORIGINAL_FIRST_SEQ = 12; // __u32
+
+    private SynproxyPort() {}
+  }
+
+  /** {@code struct sip_call_id}. */
+  public static final class SipCallId {
+    public static final int SIZE = 276;
+    public static final int CLIENT = 0; // struct address
+    public static final int BYTES = 16; // __u32
+    public static final int ID = 20; // __u8[256]
+
+    private SipCallId() {}
+  }
+
+  /** {@code union handshake_progress}. */
+  public static final class HandshakeProgress {
     public static final int SIZE = 8;
     public static final int ALL = 0; // __u64
-    public static final int SINCE = 0; // __u32
+    public static final int SYN_SENT_AT = 0; // __u32
     public static final int STATE = 4; // __u8
     public static final int KIND = 5; // __u8
-    public static final int TRIED = 6; // __u8
+    public static final int TRIED_COUNT = 6; // __u8
     public static final int REFUSALS = 7; // __u8
 
-    private Progress() {}
+    private HandshakeProgress() {}
   }
 
   /** {@code struct handshake}. */
   public static final class Handshake {
     public static final int SIZE = 64;
     public static final int KEY = 0; // __u64
-    public static final int PROGRESS = 8; // union progress
-    public static final int FIRST = 16; // __u32
-    public static final int SERVER = 20; // __u32[3]
-    public static final int REFUSERS = 32; // __u32
-    public static final int FLAGS = 36; // __u32
+    public static final int PROGRESS = 8; // union handshake_progress
+    public static final int SYN_SEQ = 16; // __u32
+    public static final int REAL_IDX = 20; // __u32[3]
+    public static final int REFUSED_MASK = 32; // __u32
+    public static final int TCP_FLAG_WORD = 36; // __u32
     public static final int OPTION = 40; // __u32[6]
-    public static final int PLACE = 40; // __u32[3]
+    public static final int LPORT_SLOT = 40; // __u32[3]
 
     private Handshake() {}
   }
 
-  /** {@code struct replay}. */
-  public static final class Replay {
+  /** {@code struct syn_replay}. */
+  public static final class SynReplay {
     public static final int SIZE = 104;
     public static final int SYN = 0; // struct handshake
     public static final int CLIENT = 64; // struct address
     public static final int VIP = 80; // struct virtual_endpoint
 
-    private Replay() {}
+    private SynReplay() {}
   }
 
-  /** {@code struct streak}. */
-  public static final class Streak {
+  /** {@code struct handshake_stats}. */
+  public static final class HandshakeStats {
     public static final int SIZE = 40;
-    public static final int MOVED = 0; // __u32
-    public static final int PENDING = 4; // __u32
-    public static final int SLACK = 8; // __u32
+    public static final int REDISPATCHED = 0; // __u32
+    public static final int PENDING_SYNS = 4; // __u32
+    public static final int TOLERANCE = 8; // __u32
     public static final int RETRIES = 12; // __u32
-    public static final int SAMPLED = 16; // __u32
-    public static final int COMPLETED = 20; // __u32
-    public static final int ADJUSTED = 24; // __u32
-    public static final int SIGNALLED = 28; // __u32
+    public static final int SAMPLED_AT = 16; // __u32
+    public static final int COMPLETED_AT = 20; // __u32
+    public static final int ADJUSTED_AT = 24; // __u32
+    public static final int SIGNALLED_AT = 28; // __u32
     public static final int ABANDONED = 32; // __s32
     public static final int REFUSED = 36; // __u32
 
-    private Streak() {}
+    private HandshakeStats() {}
   }
 
   /** {@code struct default_route}. */
   public static final class DefaultRoute {
     public static final int SIZE = 16408;
-    public static final int RENEWED = 0; // __u32
-    public static final int STAND_IN = 8; // struct address
-    public static final int WIDE = 24; // __u64[1024]
-    public static final int NARROW = 8216; // __u64[1024]
+    public static final int RENEWED_AT = 0; // __u32
+    public static final int LOOKUP_ADDRESS = 8; // struct address
+    public static final int PREFIX16_BITS = 24; // __u64[1024]
+    public static final int PREFIX32_BITS = 8216; // __u64[1024]
 
     private DefaultRoute() {}
   }
@@ -852,68 +844,76 @@ public final class Layout {
     public static final int IFINDEX = 0; // __u32
     public static final int FLAGS = 4; // __u16
     public static final int MAC = 6; // __u8[6]
-    public static final int NEEDS_STAGES = 12; // __u32
+    public static final int NEEDS_SLOW_PATH = 12; // __u32
     public static final int DISPLACED = 12; // __u32
-    public static final int XDP_PASSED = 16; // __u32
+    public static final int XDP_PASSED_AT = 16; // __u32
     public static final int XDP_MISSED = 20; // __u32
 
     private Device() {}
-  }
-
-  /** {@code struct rule}. */
-  public static final class Rule {
-    public static final int SIZE = 96;
-    public static final int SERVICE = 0; // __u32
-    public static final int IFINDEX = 4; // __u32
-    public static final int SOURCE = 8; // __u32[4]
-    public static final int SOURCE_MASK = 24; // __u32[4]
-    public static final int DESTINATION = 40; // __u32[4]
-    public static final int DESTINATION_MASK = 56; // __u32[4]
-    public static final int SOURCE_PORTS = 72; // __u16[2]
-    public static final int DESTINATION_PORTS = 76; // __u16[2]
-    public static final int PROTOCOL = 80; // __u8
-    public static final int FAMILY = 81; // __u8
-
-    private Rule() {}
-  }
-
-  /** {@code struct place_key}. */
-  public static final class PlaceKey {
-    public static final int SIZE = 24;
-    public static final int SERVICE = 0; // __u32
-    public static final int EPOCH = 4; // __u32
-    public static final int ADDRESS = 8; // __u32[4]
-
-    private PlaceKey() {}
-  }
-
-  /** {@code struct place}. */
-  public static final class Place {
-    public static final int SIZE = 80;
-    public static final int COUNT = 0; // __u32
-    public static final int USED = 4; // __u32
-    public static final int CHANGED = 8; // __u32
-    public static final int MEMBER = 16; // __u32[16]
-
-    private Place() {}
   }
 
   /** {@code struct access_key}. */
   public static final class AccessKey {
     public static final int SIZE = 24;
     public static final int BITS = 0; // __u32
-    public static final int SERVICE = 4; // __u32
+    public static final int SERVICE_IDX = 4; // __u32
     public static final int ADDRESS = 8; // __u32[4]
 
     private AccessKey() {}
   }
 
-  /** {@code struct bucket_set}. */
-  public static final class BucketSet {
+  /** {@code struct token_bucket_set}. */
+  public static final class TokenBucketSet {
     public static final int SIZE = 32;
     public static final int WAY = 0; // __u64[4]
 
-    private BucketSet() {}
+    private TokenBucketSet() {}
+  }
+
+  /** {@code struct trace_filter}. */
+  public static final class TraceFilter {
+    public static final int SIZE = 40;
+    public static final int ADDRESS = 0; // struct address
+    public static final int MASK = 16; // struct address
+    public static final int MATCH_COUNT = 32; // __u32
+    public static final int PORT = 36; // __u16
+    public static final int FAMILY = 38; // __u8
+    public static final int CAPTURE_FRAMES = 39; // __u8
+
+    private TraceFilter() {}
+  }
+
+  /** {@code struct trace_record}. */
+  public static final class TraceRecord {
+    public static final int SIZE = 1600;
+    public static final int SOURCE = 0; // struct address
+    public static final int DESTINATION = 16; // struct address
+    public static final int SEQUENCE = 32; // __u32
+    public static final int SERVICE_IDX = 36; // __u32
+    public static final int REAL_IDX = 40; // __u32
+    public static final int IFINDEX = 44; // __u32
+    public static final int BYTES = 48; // __u32
+    public static final int SOURCE_PORT = 52; // __u16
+    public static final int DESTINATION_PORT = 54; // __u16
+    public static final int PROTOCOL = 56; // __u8
+    public static final int VERDICT = 57; // __u8
+    public static final int FAMILY = 58; // __u8
+    public static final int REDISPATCHED = 60; // __u32
+    public static final int NANOS = 64; // __u64
+    public static final int FRAME_BYTES = 72; // __u32
+    public static final int CAPTURED = 76; // __u32
+    public static final int FRAME = 80; // __u8[1520]
+
+    private TraceRecord() {}
+  }
+
+  /** {@code struct trace_buffer}. */
+  public static final class TraceBuffer {
+    public static final int SIZE = 2128;
+    public static final int RECORD = 0; // struct trace_record
+    public static final int PADDING = 1600; // __u8[528]
+
+    private TraceBuffer() {}
   }
 
   /** {@code struct config}. */
@@ -922,34 +922,34 @@ public final class Layout {
     public static final int MAGIC = 0; // __u32
     public static final int LAYOUT = 4; // __u32
     public static final int SEED = 8; // __u64
-    public static final int FACTOR = 16; // __u64[3]
+    public static final int HASH_FACTOR = 16; // __u64[3]
     public static final int SETS_IN_USE = 40; // __u64
-    public static final int COMMON = 48; // __u32
-    public static final int SETTLE = 52; // __u32
+    public static final int MIN_ESTABLISHED_TIMEOUT = 48; // __u32
+    public static final int HALF_SECOND = 52; // __u32
     public static final int FEATURES = 56; // __u32
-    public static final int NAT = 60; // __u32
+    public static final int NAT_SERVERS = 60; // __u32
     public static final int TIMEOUT = 64; // __u32[32]
     public static final int CLOCK = 192; // __u64
     public static final int KNOBS = 200; // __u32
     public static final int CONN_REUSE_MODE = 204; // __u32
-    public static final int RULES = 208; // __u32
+    public static final int RULE_COUNT = 208; // __u32
     public static final int LBLC_EXPIRATION = 212; // __u32
     public static final int LBLCR_EXPIRATION = 216; // __u32
     public static final int DROP_RATE = 220; // __u32
     public static final int DROP_COUNTER = 224; // __s32
-    public static final int FILTER = 228; // __u32
+    public static final int ACTIVE_FILTER = 228; // __u32
     public static final int FILTER_BYTES = 232; // __u32[2]
-    public static final int SPILLED = 240; // __u64
+    public static final int OVERFLOW = 240; // __u64
     public static final int KEY_COLLISIONS = 248; // __u32
-    public static final int FULL_AT = 252; // __u32
-    public static final int PORTS = 256; // __u32
-    public static final int FIRST_PORT = 260; // __u16
-    public static final int GAP_FROM = 262; // __u16
-    public static final int GAP = 264; // __u16
-    public static final int SEVERAL = 266; // __u16
-    public static final int PORTS_CROWDED = 268; // __u32
-    public static final int AWAITING_FROM = 272; // __u64
-    public static final int QUIET = 280; // __u32
+    public static final int TABLE_FULL_AT = 252; // __u32
+    public static final int LPORT_COUNT = 256; // __u32
+    public static final int LPORT_FIRST = 260; // __u16
+    public static final int LPORT_GAP_START = 262; // __u16
+    public static final int LPORT_GAP_SIZE = 264; // __u16
+    public static final int MULTI_CPU = 266; // __u16
+    public static final int LPORTS_CROWDED = 268; // __u32
+    public static final int AWAIT_SYNC_FROM = 272; // __u64
+    public static final int SYNC_IDLE_THRESHOLD = 280; // __u32
     public static final int EVICTED_AT = 284; // __u32
 
     private Config() {}
@@ -963,55 +963,55 @@ public final class Layout {
     public static final int VIP = 24; // struct address
     public static final int LOCAL = 40; // struct address
     public static final int SERVER = 56; // struct address
-    public static final int FROM = 72; // struct address
+    public static final int PREVIOUS = 72; // struct address
     public static final int MARK = 88; // __u32
     public static final int SERVICE_PORT = 92; // __u16
     public static final int CLIENT_PORT = 94; // __u16
     public static final int VIP_PORT = 96; // __u16
     public static final int LOCAL_PORT = 98; // __u16
     public static final int SERVER_PORT = 100; // __u16
-    public static final int FROM_PORT = 102; // __u16
+    public static final int PREVIOUS_PORT = 102; // __u16
     public static final int PROTOCOL = 104; // __u8
     public static final int FAMILY = 105; // __u8
     public static final int SERVER_FAMILY = 106; // __u8
-    public static final int FROM_FAMILY = 107; // __u8
+    public static final int PREVIOUS_FAMILY = 107; // __u8
 
     private LogRecord() {}
   }
 
-  /** {@code struct log_draft}. */
-  public static final class LogDraft {
+  /** {@code struct log_pending}. */
+  public static final class LogPending {
     public static final int SIZE = 32;
     public static final int KEY = 0; // __u64
     public static final int VIP = 8; // struct address
-    public static final int FROM = 24; // __u32
+    public static final int PREVIOUS_IDX = 24; // __u32
     public static final int VIP_PORT = 28; // __u16
     public static final int PROTOCOL = 30; // __u8
-    public static final int DUE = 31; // __u8
+    public static final int SHOULD_LOG = 31; // __u8
 
-    private LogDraft() {}
+    private LogPending() {}
   }
 
   /** {@code struct log_loss}. */
   public static final class LogLoss {
     public static final int SIZE = 64;
-    public static final int LINES = 0; // __u64
+    public static final int RECORDS = 0; // __u64
 
     private LogLoss() {}
   }
 
-  /** {@code struct secret}. */
-  public static final class Secret {
+  /** {@code struct siphash_key}. */
+  public static final class SiphashKey {
     public static final int SIZE = 16;
     public static final int WORD = 0; // __u64[2]
 
-    private Secret() {}
+    private SiphashKey() {}
   }
 
-  /** {@code struct recipient}. */
-  public static final class Recipient {
+  /** {@code struct sync_recipient}. */
+  public static final class SyncRecipient {
     public static final int SIZE = 72;
-    public static final int KEY = 0; // struct secret
+    public static final int KEY = 0; // struct siphash_key
     public static final int CHANNEL = 16; // __u64
     public static final int CLOCK = 24; // __u64
     public static final int ADDRESS = 32; // struct address
@@ -1020,62 +1020,62 @@ public final class Layout {
     public static final int PORT = 68; // __u16
     public static final int FAMILY = 70; // __u16
 
-    private Recipient() {}
+    private SyncRecipient() {}
   }
 
-  /** {@code struct recording}. */
-  public static final class Recording {
+  /** {@code struct sync_state}. */
+  public static final class SyncState {
     public static final int SIZE = 1272;
-    public static final int BEGUN = 0; // __u32
+    public static final int PERIOD_START = 0; // __u32
     public static final int HANDSHAKES = 4; // __u32
     public static final int PAUSED_AT = 8; // __u32
-    public static final int ENTERED_AT = 64; // __u32
+    public static final int PEER_HANDSHAKE_AT = 64; // __u32
     public static final int ENDED_AT = 68; // __u32
     public static final int RECIPIENTS = 72; // __u32
     public static final int COOKIE_KEYS = 76; // __u16
     public static final int COOKIE_SIGNER = 78; // __u16
     public static final int COOKIE_CLOCK = 80; // __u64
-    public static final int COOKIE_KEY = 88; // struct secret[2]
-    public static final int RECIPIENT = 120; // struct recipient[16]
+    public static final int COOKIE_KEY = 88; // struct siphash_key[2]
+    public static final int RECIPIENT = 120; // struct sync_recipient[16]
 
-    private Recording() {}
+    private SyncState() {}
   }
 
-  /** {@code struct due_record}. */
-  public static final class DueRecord {
+  /** {@code struct pending_record}. */
+  public static final class PendingRecord {
     public static final int SIZE = 48;
     public static final int KEY = 0; // __u32[2]
     public static final int CLIENT = 8; // struct address
     public static final int VIP = 24; // struct virtual_endpoint
-    public static final int ANSWERED = 44; // __u32
+    public static final int SERVER_ACCEPTED = 44; // __u32
 
-    private DueRecord() {}
+    private PendingRecord() {}
   }
 
-  /** {@code struct due_records}. */
-  public static final class DueRecords {
+  /** {@code struct pending_record_state}. */
+  public static final class PendingRecordState {
     public static final int SIZE = 56;
-    public static final int DUE = 0; // struct due_record
+    public static final int PENDING = 0; // struct pending_record
     public static final int HANDSHAKES = 48; // __u64
 
-    private DueRecords() {}
+    private PendingRecordState() {}
   }
 
-  /** {@code struct sighting}. */
-  public static final class Sighting {
+  /** {@code struct first_seen}. */
+  public static final class FirstSeen {
     public static final int SIZE = 8;
     public static final int TAG = 0; // __u32
-    public static final int SINCE = 4; // __u32
+    public static final int SEEN_AT = 4; // __u32
 
-    private Sighting() {}
+    private FirstSeen() {}
   }
 
-  /** {@code struct sighting_set}. */
-  public static final class SightingSet {
+  /** {@code struct first_seen_set}. */
+  public static final class FirstSeenSet {
     public static final int SIZE = 32;
-    public static final int WAY = 0; // struct sighting[4]
+    public static final int WAY = 0; // struct first_seen[4]
 
-    private SightingSet() {}
+    private FirstSeenSet() {}
   }
 
   /** {@code struct record}. */
@@ -1156,9 +1156,9 @@ public final class Layout {
   public static final class MigratedConn {
     public static final int SIZE = 32;
     public static final int CLIENT = 0; // struct address
-    public static final int SERVICE = 16; // __u32
-    public static final int REAL = 20; // __u32
-    public static final int SEEN = 24; // __u32
+    public static final int SERVICE_IDX = 16; // __u32
+    public static final int REAL_IDX = 20; // __u32
+    public static final int LAST_SEEN = 24; // __u32
     public static final int PORT = 28; // __u16
     public static final int STATE = 30; // __u8
     public static final int KIND = 31; // __u8
@@ -1170,20 +1170,20 @@ public final class Layout {
   public static final class MigratedPort {
     public static final int SIZE = 72;
     public static final int CONN = 0; // struct migrated_conn
-    public static final int SEQUENCE = 32; // __u32
-    public static final int STAMP = 36; // __u32
-    public static final int ANSWER = 40; // __u32
-    public static final int ENDS = 44; // __u32
-    public static final int LAST_STAMP = 48; // __u32
+    public static final int SEQ_DELTA = 32; // __u32
+    public static final int TSVAL_DELTA = 36; // __u32
+    public static final int REPLY_SEQ_DELTA = 40; // __u32
+    public static final int CLOSE_INFO = 44; // __u32
+    public static final int LAST_TSVAL = 48; // __u32
     public static final int PORT = 52; // __u16
-    public static final int LOCAL = 54; // __u16
+    public static final int ADDR_IDX = 54; // __u16
     public static final int SERVER_PORT = 56; // __u16
     public static final int PROTOCOL = 58; // __u8
-    public static final int PROXIED = 59; // __u8
-    public static final int ANSWER_STAMP = 60; // __u32
-    public static final int FIRST = 64; // __u32
-    public static final int TOLD = 68; // __u16
-    public static final int HEADER = 70; // __u8
+    public static final int SYNPROXY_STATE = 59; // __u8
+    public static final int REPLY_TSVAL_DELTA = 60; // __u32
+    public static final int FIRST_SEQ = 64; // __u32
+    public static final int DELIVERY_BITS = 68; // __u16
+    public static final int HEADER_LEN = 70; // __u8
     public static final int OUTCOME = 71; // __u8
 
     private MigratedPort() {}
@@ -1192,35 +1192,35 @@ public final class Layout {
   /** {@code struct migrated_total}. */
   public static final class MigratedTotal {
     public static final int SIZE = 56;
-    public static final int NUMBER = 0; // __u32
+    public static final int INDEX = 0; // __u32
     public static final int IS_COUNTER = 4; // __u32
     public static final int TOTAL = 8; // struct traffic
 
     private MigratedTotal() {}
   }
 
-  /** {@code struct move}. */
-  public static final class Move {
+  /** {@code struct rehash_progress}. */
+  public static final class RehashProgress {
     public static final int SIZE = 16;
-    public static final int SET = 0; // __u32
-    public static final int SPILLED = 4; // __u32
-    public static final int FORMER = 8; // __u32
+    public static final int NEXT_SET = 0; // __u32
+    public static final int OVERFLOW_COUNT = 4; // __u32
+    public static final int OLD_COUNT = 8; // __u32
 
-    private Move() {}
+    private RehashProgress() {}
   }
 
-  /** {@code struct server_answer}. */
-  public static final class ServerAnswer {
+  /** {@code struct which_result}. */
+  public static final class WhichResult {
     public static final int SIZE = 28;
     public static final int VERDICT = 0; // __u32
-    public static final int SERVICE = 4; // __u32
-    public static final int REAL = 8; // __u32
+    public static final int SERVICE_IDX = 4; // __u32
+    public static final int REAL_IDX = 8; // __u32
     public static final int METHOD = 12; // __u32
-    public static final int CHOOSER = 16; // __u32
+    public static final int ORIGIN = 16; // __u32
     public static final int STATE = 20; // __u32
     public static final int AGE = 24; // __u32
 
-    private ServerAnswer() {}
+    private WhichResult() {}
   }
 
   private Layout() {}

@@ -119,7 +119,7 @@ public final class ServiceIndex {
     return (port & 0xff) << 8 | port >>> 8;
   }
 
-  /** The hash function of stages/endpoint.h: the upper half of a product. */
+  /** The hash function of datapath/service/endpoint.h: the upper half of a product. */
   public static long hash(long key) {
     return key * Layout.SERVICE_HASH;
   }
@@ -181,12 +181,12 @@ public final class ServiceIndex {
   }
 
   private int service(int way) {
-    return (int) bucket[(way * Layout.ServiceWay.SIZE + Layout.ServiceWay.SERVICE) / Long.BYTES];
+    return (int) bucket[(way * Layout.ServiceWay.SIZE + Layout.ServiceWay.INDEX) / Long.BYTES];
   }
 
   private void write(long way, long key, int service, int fullNat) {
-    SharedMemory.putInt(table, way + Layout.ServiceWay.FULL_NAT, fullNat);
-    SharedMemory.putInt(table, way + Layout.ServiceWay.SERVICE, service);
+    SharedMemory.putInt(table, way + Layout.ServiceWay.FNAT_HINT, fullNat);
+    SharedMemory.putInt(table, way + Layout.ServiceWay.INDEX, service);
     SharedMemory.putLong(table, way + Layout.ServiceWay.KEY, key);
   }
 
@@ -233,8 +233,8 @@ public final class ServiceIndex {
       write(
           to,
           table.get(ValueLayout.JAVA_LONG, way + Layout.ServiceWay.KEY),
-          table.get(ValueLayout.JAVA_INT, way + Layout.ServiceWay.SERVICE),
-          table.get(ValueLayout.JAVA_INT, way + Layout.ServiceWay.FULL_NAT));
+          table.get(ValueLayout.JAVA_INT, way + Layout.ServiceWay.INDEX),
+          table.get(ValueLayout.JAVA_INT, way + Layout.ServiceWay.FNAT_HINT));
       // A program that looked into the other bucket before the copy came must still find this one.
       SharedMemory.letProgramsPass();
       SharedMemory.putLong(table, way + Layout.ServiceWay.KEY, 0);
@@ -247,7 +247,7 @@ public final class ServiceIndex {
   public void fullNat(Endpoint endpoint, boolean has) {
     long way = find(endpoint);
     if (way >= 0) {
-      SharedMemory.putInt(table, way + Layout.ServiceWay.FULL_NAT, has ? 1 : 0);
+      SharedMemory.putInt(table, way + Layout.ServiceWay.FNAT_HINT, has ? 1 : 0);
     }
   }
 
@@ -267,12 +267,12 @@ public final class ServiceIndex {
 
   /** The number at a place that {@link #find} answered, before any other change. */
   public int get(long place) {
-    return table.get(ValueLayout.JAVA_INT, place + Layout.ServiceWay.SERVICE);
+    return table.get(ValueLayout.JAVA_INT, place + Layout.ServiceWay.INDEX);
   }
 
   /** Changes the number there. */
   public void replace(long place, int number) {
-    SharedMemory.putInt(table, place + Layout.ServiceWay.SERVICE, number);
+    SharedMemory.putInt(table, place + Layout.ServiceWay.INDEX, number);
   }
 
   /** The place of this key; negative: it has none. */

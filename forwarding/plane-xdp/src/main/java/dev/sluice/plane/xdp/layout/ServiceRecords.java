@@ -119,7 +119,7 @@ public final class ServiceRecords {
 
   /** Makes lblc and lblcr forget their destinations. */
   public void newEpoch(int service, int now) {
-    SharedMemory.putInt(services, line(service) + Layout.Service.BEGUN, now);
+    SharedMemory.putInt(services, line(service) + Layout.Service.EPOCH_START, now);
     SharedMemory.putInt(
         services, line(service) + Layout.Service.EPOCH, ThreadLocalRandom.current().nextInt());
   }
@@ -142,31 +142,33 @@ public final class ServiceRecords {
     int[] seconds = {own.tcp(), own.tcpFin(), own.udp()};
     for (int i = 0; i < seconds.length; i++) {
       SharedMemory.putInt(
-          services, at + Layout.Service.OWN_TIME + i * 4L, seconds[i] * jiffiesPerSecond);
+          services, at + Layout.Service.TIMEOUT + i * 4L, seconds[i] * jiffiesPerSecond);
     }
-    SharedMemory.putInt(services, at + Layout.Service.GUARD, features.newConnections());
+    SharedMemory.putInt(services, at + Layout.Service.RATE_LIMIT, features.newConnections());
     SharedMemory.putInt(
-        services, at + Layout.Service.CLIENT_LIMIT, features.newConnectionsPerClient());
+        services, at + Layout.Service.CLIENT_RATE_LIMIT, features.newConnectionsPerClient());
     // A SYN proxy that is on stays so, also for another daemon, until the flood is over.
     boolean calm = features.synProxy().above() > 0 && !isProxying(service);
-    flags(service, flags(features) | (calm ? Layout.SERVICE_CALM : 0));
+    flags(service, flags(features) | (calm ? Layout.SERVICE_SYNPROXY_IDLE : 0));
   }
 
   /** Until the next {@link #features}, only clients that its list allows may come. */
   public void refuseStrangers(int service) {
 
-    flags(service, (flags(service) | Layout.SERVICE_LISTED) & ~Layout.SERVICE_STRANGERS);
+    flags(service, (flags(service) | Layout.SERVICE_ACCESS_LIST) & ~Layout.SERVICE_DEFAULT_ALLOW);
   }
 
   /** Whether the service's SYNs are answered with cookies now. */
   public boolean isProxying(int service) {
-    int both = Layout.SERVICE_PROXIED | Layout.SERVICE_CALM;
-    return (flags(service) & both) == Layout.SERVICE_PROXIED;
+    int both = Layout.SERVICE_SYNPROXY | Layout.SERVICE_SYNPROXY_IDLE;
+    return (flags(service) & both) == Layout.SERVICE_SYNPROXY;
   }
 
   /** Switches the SYN proxy of a service that has one. */
   public void proxying(int service, boolean on) {
-    flags(service, (flags(service) & ~Layout.SERVICE_CALM) | (on ? 0 : Layout.SERVICE_CALM));
+    flags(
+        service,
+        (flags(service) & ~Layout.SERVICE_SYNPROXY_IDLE) | (on ? 0 : Layout.SERVICE_SYNPROXY_IDLE));
   }
 
   /** With a SYN proxy: SYNs less completed handshakes. Only differences mean something. */
@@ -192,9 +194,9 @@ public final class ServiceRecords {
         | (features.probesIdle() ? Layout.SERVICE_PROBES_IDLE : 0)
         | (features.connectionLog() == null ? 0 : Layout.SERVICE_LOGGED)
         | (features.onePacket() ? Layout.SERVICE_ONE_PACKET : 0)
-        | (features.access().everybody() ? 0 : Layout.SERVICE_LISTED)
-        | (features.access().allow().isEmpty() ? Layout.SERVICE_STRANGERS : 0)
-        | (features.synProxy().wanted() ? Layout.SERVICE_PROXIED : 0)
-        | (features.timeouts().equals(Timeouts.PLANE) ? 0 : Layout.SERVICE_OWN_TIMES);
+        | (features.access().everybody() ? 0 : Layout.SERVICE_ACCESS_LIST)
+        | (features.access().allow().isEmpty() ? Layout.SERVICE_DEFAULT_ALLOW : 0)
+        | (features.synProxy().wanted() ? Layout.SERVICE_SYNPROXY : 0)
+        | (features.timeouts().equals(Timeouts.PLANE) ? 0 : Layout.SERVICE_CUSTOM_TIMEOUTS);
   }
 }

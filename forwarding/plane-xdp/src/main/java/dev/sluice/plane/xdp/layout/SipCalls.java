@@ -33,15 +33,16 @@ public final class SipCalls {
   public Optional<Call> of(long template, int family) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment key = arena.allocateFrom(JAVA_LONG, template);
-      MemorySegment value = arena.allocate(Layout.Call.SIZE, Long.BYTES);
+      MemorySegment value = arena.allocate(Layout.SipCallId.SIZE, Long.BYTES);
       if (!map.lookup(key, value)) {
         return Optional.empty();
       }
-      int bytes = Math.clamp(value.get(JAVA_INT, Layout.Call.BYTES), 0, Layout.CALL_BYTES);
-      byte[] id = value.asSlice(Layout.Call.ID, bytes).toArray(JAVA_BYTE);
+      int bytes =
+          Math.clamp(value.get(JAVA_INT, Layout.SipCallId.BYTES), 0, Layout.MAX_CALL_ID_BYTES);
+      byte[] id = value.asSlice(Layout.SipCallId.ID, bytes).toArray(JAVA_BYTE);
       return Optional.of(
           new Call(
-              AddressBytes.read(value, Layout.Call.CLIENT, family),
+              AddressBytes.read(value, Layout.SipCallId.CLIENT, family),
               new String(id, StandardCharsets.US_ASCII)));
     }
   }
@@ -54,19 +55,21 @@ public final class SipCalls {
    */
   public void put(long template, long client, long clientRest, String id) {
     byte[] text = id.getBytes(StandardCharsets.US_ASCII);
-    int bytes = Math.min(text.length, Layout.CALL_BYTES);
+    int bytes = Math.min(text.length, Layout.MAX_CALL_ID_BYTES);
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment key = arena.allocateFrom(JAVA_LONG, template);
-      MemorySegment value = arena.allocate(Layout.Call.SIZE, Long.BYTES);
-      value.set(JAVA_LONG, Layout.Call.CLIENT, client);
-      value.set(JAVA_LONG, Layout.Call.CLIENT + Long.BYTES, clientRest);
-      value.set(JAVA_INT, Layout.Call.BYTES, bytes);
-      MemorySegment.copy(text, 0, value, JAVA_BYTE, Layout.Call.ID, bytes);
+      MemorySegment value = arena.allocate(Layout.SipCallId.SIZE, Long.BYTES);
+      value.set(JAVA_LONG, Layout.SipCallId.CLIENT, client);
+      value.set(JAVA_LONG, Layout.SipCallId.CLIENT + Long.BYTES, clientRest);
+      value.set(JAVA_INT, Layout.SipCallId.BYTES, bytes);
+      MemorySegment.copy(text, 0, value, JAVA_BYTE, Layout.SipCallId.ID, bytes);
       map.update(key, value);
     }
   }
 
-  /** The hash of a Call-ID that is part of its template's key: {@code find_call} of sip.h. */
+  /**
+   * The hash of a Call-ID that is part of its template's key: {@code sip_hash_call_id} of sip.h.
+   */
   public static long hash(String id, long seed) {
     long hash = seed;
     for (byte letter : id.getBytes(StandardCharsets.US_ASCII)) {
@@ -74,7 +77,7 @@ public final class SipCalls {
     }
     hash *= Layout.SERVICE_HASH;
     hash ^= hash >>> 32;
-    hash *= Layout.OTHER_HASH;
+    hash *= Layout.SECOND_HASH;
     hash ^= hash >>> 32;
     return hash | 1;
   }

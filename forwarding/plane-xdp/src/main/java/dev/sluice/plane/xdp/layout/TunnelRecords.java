@@ -8,8 +8,8 @@ import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
 
 /**
- * The tunnels of real servers with method TUN, one record each, as {@code stages/tunnel.h} reads
- * them.
+ * The tunnels of real servers with method TUN, one record each, as {@code datapath/packet/encap.h}
+ * reads them.
  */
 public final class TunnelRecords {
   private static final int IPV4_HEADER = 20;

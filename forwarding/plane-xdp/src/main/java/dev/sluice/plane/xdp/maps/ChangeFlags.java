@@ -8,8 +8,8 @@ import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 
 /**
- * The ways of the main connection table that the programs have flagged: {@code stages/changes.h}.
- * Any thread may {@link #note}; there is one reader.
+ * The ways of the main connection table that the programs have flagged: {@code
+ * datapath/sync/change_flags.h}. Any thread may {@link #note}; there is one reader.
  */
 public final class ChangeFlags {
   /** A packet after so long a silence is a change. */
@@ -50,7 +50,7 @@ public final class ChangeFlags {
    * @param quiet jiffies of silence after which a packet is a change
    */
   public void start(int quiet) {
-    SharedMemory.putInt(config, Layout.Config.QUIET, quiet);
+    SharedMemory.putInt(config, Layout.Config.SYNC_IDLE_THRESHOLD, quiet);
     // A reader that was killed may have left flags in blocks that have none.
     for (int block = 0; (long) block * BLOCK_BYTES < ways.byteSize(); block++) {
       drain(block, (_, _, _) -> {});
@@ -60,7 +60,7 @@ public final class ChangeFlags {
 
   /** The programs flag nothing until {@link #start}. */
   public void stop() {
-    SharedMemory.putInt(config, Layout.Config.QUIET, 0);
+    SharedMemory.putInt(config, Layout.Config.SYNC_IDLE_THRESHOLD, 0);
   }
 
   /** Flags an entry that Java has written. */
@@ -126,13 +126,13 @@ public final class ChangeFlags {
     int words = copyWays(block);
     for (int i = 0; i < words; i += FLAG_WORDS) {
       long wasChanged = wayWords[i + Layout.WayFlags.CHANGED / Long.BYTES];
-      long wasCopied = wayWords[i + Layout.WayFlags.COPIED / Long.BYTES];
+      long wasCopied = wayWords[i + Layout.WayFlags.FROM_PEER / Long.BYTES];
       if ((wasChanged | wasCopied) == 0) {
         continue;
       }
       long at = from + (long) i * Long.BYTES;
       long changed = take(ways, at + Layout.WayFlags.CHANGED, wasChanged);
-      long copied = take(ways, at + Layout.WayFlags.COPIED, wasCopied);
+      long copied = take(ways, at + Layout.WayFlags.FROM_PEER, wasCopied);
       int first = block * Layout.BLOCK_WAYS + i / FLAG_WORDS * Long.SIZE;
       for (long bits = changed | copied; bits != 0; bits &= bits - 1) {
         long bit = Long.lowestOneBit(bits);

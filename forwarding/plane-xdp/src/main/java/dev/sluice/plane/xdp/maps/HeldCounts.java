@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Collects what busy processors have counted and not yet added to the shared counters ({@code
- * include/busy.h}). Whoever reads such a counter collects first, so it is exact when no packets
+ * include/percpu.h}). Whoever reads such a counter collects first, so it is exact when no packets
  * come. Any thread may.
  */
 public final class HeldCounts {
-  private static final long NUMBER = (1L << Layout.OWN_SHIFT) - 1;
-  private static final long ROW_BYTES = (long) Layout.OWN_SLOTS * Layout.Own.SIZE;
-  private static final int COUNTERS = Layout.OWN_TURNS - Layout.OWN_COUNTERS;
+  private static final long NUMBER = (1L << Layout.PERCPU_DELTA_SHIFT) - 1;
+  private static final long ROW_BYTES = (long) Layout.PERCPU_SLOTS * Layout.PercpuSlot.SIZE;
+  private static final int COUNTERS = Layout.PERCPU_SLOT_CURSORS - Layout.PERCPU_SLOT_COUNTERS;
   private static final int SLOTS_OF_SERVICE = 4;
 
   private final MemorySegment config;
@@ -35,36 +35,36 @@ public final class HeldCounts {
   /** What a slot held. */
   private record Held(int number, long amount) {
     int service() {
-      return number >> Layout.OWN_COUNTER_BITS;
+      return number >> Layout.PERCPU_COUNTER_BITS;
     }
 
     int counter() {
-      return number & ((1 << Layout.OWN_COUNTER_BITS) - 1);
+      return number & ((1 << Layout.PERCPU_COUNTER_BITS) - 1);
     }
   }
 
   /** Once a second: the schedulers do not see what a processor held when its packets stopped. */
   public void collectAll() {
     // The programs set it again at once, if it still applies.
-    config.set(JAVA_SHORT, Layout.Config.SEVERAL, (short) 0);
-    collect(0, Layout.OWN_TURNS);
+    config.set(JAVA_SHORT, Layout.Config.MULTI_CPU, (short) 0);
+    collect(0, Layout.PERCPU_SLOT_CURSORS);
   }
 
   /** Collects the connections of a real server. */
   public void collectServer(int real) {
-    collect(real % Layout.OWN_COUNTERS, 1);
+    collect(real % Layout.PERCPU_SLOT_COUNTERS, 1);
   }
 
   /** Collects the dropped packets of a service. */
   public void collectService(int service) {
-    collect(Layout.OWN_COUNTERS + service * SLOTS_OF_SERVICE % COUNTERS, SLOTS_OF_SERVICE);
+    collect(Layout.PERCPU_SLOT_COUNTERS + service * SLOTS_OF_SERVICE % COUNTERS, SLOTS_OF_SERVICE);
   }
 
   private void collect(int first, int slots) {
     for (long row = 0; row < owns.byteSize(); row += ROW_BYTES) {
       for (int slot = first; slot < first + slots; slot++) {
         Held held = take(owns, row, slot);
-        if (held != null && slot < Layout.OWN_COUNTERS) {
+        if (held != null && slot < Layout.PERCPU_SLOT_COUNTERS) {
           addToLoad(held);
         } else if (held != null) {
           addToCounter(held);
@@ -75,40 +75,42 @@ public final class HeldCounts {
 
   /** Empties a slot; null: it held nothing. */
   private static @Nullable Held take(MemorySegment owns, long row, int slot) {
-    long at = row + (long) slot * Layout.Own.SIZE + Layout.Own.HELD;
+    long at = row + (long) slot * Layout.PercpuSlot.SIZE + Layout.PercpuSlot.PENDING;
     while (true) {
       long held = SharedMemory.getLong(owns, at);
       if ((held & ~NUMBER) == 0) {
         return null;
       }
       if (SharedMemory.swapLong(owns, at, held, held & NUMBER)) {
-        return new Held((int) (held & NUMBER), held >> Layout.OWN_SHIFT);
+        return new Held((int) (held & NUMBER), held >> Layout.PERCPU_DELTA_SHIFT);
       }
     }
   }
 
-  /** As {@code add_to_load} of {@code include/load.h}. */
+  /** As {@code load_add_shared} of {@code include/load.h}. */
   private void addToLoad(Held held) {
-    int above = Long.SIZE - Layout.OWN_INACTIVE_SHIFT;
+    int above = Long.SIZE - Layout.PERCPU_INACTIVE_SHIFT;
     long active = held.amount << above >> above;
-    long inactive = (held.amount - active) >> Layout.OWN_INACTIVE_SHIFT;
-    long at = (long) held.number * Layout.Load.SIZE;
-    SharedMemory.addLong(loads, at + Layout.Load.ACTIVE, active);
-    SharedMemory.addLong(loads, at + Layout.Load.INACTIVE, inactive);
+    long inactive = (held.amount - active) >> Layout.PERCPU_INACTIVE_SHIFT;
+    long at = (long) held.number * Layout.RealLoad.SIZE;
+    SharedMemory.addLong(loads, at + Layout.RealLoad.ACTIVE, active);
+    SharedMemory.addLong(loads, at + Layout.RealLoad.INACTIVE, inactive);
     long connections =
-        SharedMemory.getLong(loads, at + Layout.Load.ACTIVE)
-            + SharedMemory.getLong(loads, at + Layout.Load.INACTIVE);
-    long upper = Integer.toUnsignedLong(SharedMemory.getInt(loads, at + Layout.Load.UPPER));
-    long lower = Integer.toUnsignedLong(SharedMemory.getInt(loads, at + Layout.Load.LOWER));
+        SharedMemory.getLong(loads, at + Layout.RealLoad.ACTIVE)
+            + SharedMemory.getLong(loads, at + Layout.RealLoad.INACTIVE);
+    long upper =
+        Integer.toUnsignedLong(SharedMemory.getInt(loads, at + Layout.RealLoad.UPPER_THRESHOLD));
+    long lower =
+        Integer.toUnsignedLong(SharedMemory.getInt(loads, at + Layout.RealLoad.LOWER_THRESHOLD));
     if (active + inactive > 0 && upper > 0 && connections >= upper) {
-      SharedMemory.putInt(loads, at + Layout.Load.OVERLOADED, 1);
+      SharedMemory.putInt(loads, at + Layout.RealLoad.OVERLOADED, 1);
     } else if (active + inactive < 0 && connections < lower) {
-      SharedMemory.putInt(loads, at + Layout.Load.OVERLOADED, 0);
+      SharedMemory.putInt(loads, at + Layout.RealLoad.OVERLOADED, 0);
     }
   }
 
   private void addToCounter(Held held) {
-    if (held.counter() == Layout.OWN_HALF_OPEN) {
+    if (held.counter() == Layout.PERCPU_COUNTER_HALF_OPEN) {
       long at = (long) held.service() * Layout.Service.SIZE + Layout.Service.HALF_OPEN;
       SharedMemory.addInt(services, at, (int) held.amount);
     } else {
@@ -129,9 +131,9 @@ public final class HeldCounts {
    */
   static void collectDrops(MemorySegment owns, MemorySegment drops, long serviceBytes) {
     for (long row = 0; row < owns.byteSize(); row += ROW_BYTES) {
-      for (int slot = Layout.OWN_COUNTERS; slot < Layout.OWN_TURNS; slot++) {
+      for (int slot = Layout.PERCPU_SLOT_COUNTERS; slot < Layout.PERCPU_SLOT_CURSORS; slot++) {
         Held held = take(owns, row, slot);
-        if (held != null && held.counter() != Layout.OWN_HALF_OPEN) {
+        if (held != null && held.counter() != Layout.PERCPU_COUNTER_HALF_OPEN) {
           addToDrops(drops, serviceBytes, held);
         }
       }

@@ -4,7 +4,7 @@ import dev.sluice.lvs.PlaneException;
 
 /**
  * The processors that the plane runs on. They differ in the order in which others see what one
- * reads and writes, so each has programs of its own ({@code include/order.h}).
+ * reads and writes, so each has programs of its own ({@code include/memory_order.h}).
  */
 public enum Machine {
   X86_64(""),

@@ -68,7 +68,8 @@ public final class MapSizes {
       }
       PlaneMaps.matchFullNat(wanted);
       PlaneMaps.matchIpv6(wanted, wanted.getOrDefault(Layout.CLIENTS6_MAP, 0) > PlaneMaps.UNUSED);
-      PlaneMaps.matchProcessors(wanted, wanted.getOrDefault(Layout.OWNS_MAP, 0) / Layout.OWN_SLOTS);
+      PlaneMaps.matchProcessors(
+          wanted, wanted.getOrDefault(Layout.OWNS_MAP, 0) / Layout.PERCPU_SLOTS);
     }
     return suffices;
   }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Adds an old plane's counts to the new one's: totals of servers, of services for removed servers
  * and for dropped packets, and of verdicts. Can run several times while packets go on, and adds
- * what is new each time ({@code stages/totals.h}).
+ * what is new each time ({@code datapath/sync/migrate_totals.h}).
  */
 public final class MigratedTotals {
   /** The fields of {@code struct traffic} by their names in the description. */
@@ -200,7 +200,7 @@ public final class MigratedTotals {
     if (!isNothing(entry.more)) {
       waiting.add(entry);
     }
-    if (waiting.size() == Layout.TOTALS_AT_ONCE) {
+    if (waiting.size() == Layout.MIGRATE_TOTAL_BATCH) {
       flush();
     }
   }
@@ -213,7 +213,7 @@ public final class MigratedTotals {
       MemorySegment packet = arena.allocate((long) waiting.size() * Layout.MigratedTotal.SIZE, 8);
       long at = 0;
       for (Entry e : waiting) {
-        packet.set(JAVA_INT, at + Layout.MigratedTotal.NUMBER, e.number);
+        packet.set(JAVA_INT, at + Layout.MigratedTotal.INDEX, e.number);
         packet.set(JAVA_INT, at + Layout.MigratedTotal.IS_COUNTER, e.counter ? 1 : 0);
         MemorySegment.copy(
             e.more, 0, packet, JAVA_LONG, at + Layout.MigratedTotal.TOTAL, e.more.length);

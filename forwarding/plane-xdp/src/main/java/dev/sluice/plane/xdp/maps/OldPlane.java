@@ -143,7 +143,7 @@ public final class OldPlane implements AutoCloseable {
       Others others =
           new Others(
               description.has("call.seed")
-                  ? other(fs, directory, "calls", Layout.Call.SIZE, maps)
+                  ? other(fs, directory, "calls", Layout.SipCallId.SIZE, maps)
                   : null,
               other(fs, directory, "counters", Long.BYTES, maps),
               notes(fs, directory, maps));
@@ -230,8 +230,8 @@ public final class OldPlane implements AutoCloseable {
           config,
           factors,
           newPlane.config,
-          Layout.Config.FACTOR,
-          Layout.Config.SETS_IN_USE - Layout.Config.FACTOR);
+          Layout.Config.HASH_FACTOR,
+          Layout.Config.SETS_IN_USE - Layout.Config.HASH_FACTOR);
     }
   }
 
@@ -280,7 +280,7 @@ public final class OldPlane implements AutoCloseable {
   }
 
   /**
-   * The SIP call of the template with this key, as {@code struct call}.
+   * The SIP call of the template with this key, as {@code struct sip_call_id}.
    *
    * @return false: it is no longer known
    */
@@ -492,7 +492,8 @@ public final class OldPlane implements AutoCloseable {
       int meta = SharedMemory.getInt(table, at + metaAt);
       ConnectionState state = states[meta >>> stateShift & stateMask];
       int hash =
-          Long.hashCode((key * Layout.OTHER_HASH + ((long) meta << 32) + seen) * Layout.OTHER_HASH)
+          Long.hashCode(
+                  (key * Layout.SECOND_HASH + ((long) meta << 32) + seen) * Layout.SECOND_HASH)
               | 1;
       boolean known = since != null && hashes.getAtIndex(JAVA_INT, n) == hash;
       if (state == null || (known && (state.template() || seen - from < 0))) {

@@ -349,7 +349,7 @@ public final class PlaneMaps implements AutoCloseable {
     sizes.put(Layout.LOADS_MAP, reals);
     sizes.put(Layout.STREAKS_MAP, reals);
     sizes.put(Layout.HANDSHAKES_MAP, Layout.HANDSHAKES);
-    sizes.put(Layout.BUSY_MARKS_MAP, Layout.OWN_SLOTS);
+    sizes.put(Layout.BUSY_MARKS_MAP, Layout.PERCPU_SLOTS);
     matchProcessors(sizes, Integer.highestOneBit(2 * OnlineCpus.limit() - 1));
     // Two places for each connection: then hardly any finds both of its sets full.
     sizes.put(Layout.CONNS_MAP, 2 * o.connections() / Layout.WAYS);
@@ -363,7 +363,7 @@ public final class PlaneMaps implements AutoCloseable {
     sizes.put(Layout.USED_HOPS_MAP, Layout.USED_HOPS);
     sizes.put(Layout.DEVICES_MAP, Layout.DEVICES);
     sizes.put(Layout.SOURCES_MAP, o.fullNat() ? reals : UNUSED);
-    sizes.put(Layout.LOCAL_ADDRESSES_MAP, Layout.LOCALS);
+    sizes.put(Layout.LOCAL_ADDRESSES_MAP, Layout.MAX_LOCAL_ADDRS);
     matchFullNat(sizes);
     return sizes;
   }
@@ -377,13 +377,13 @@ public final class PlaneMaps implements AutoCloseable {
     sizes.put(
         Layout.TRAFFIC_MAP,
         Math.multiplyExact(sizes.getOrDefault(Layout.REALS_MAP, 16), processors + 1));
-    sizes.put(Layout.OWNS_MAP, Layout.OWN_SLOTS * processors);
+    sizes.put(Layout.OWNS_MAP, Layout.PERCPU_SLOTS * processors);
     sizes.put(Layout.LOCKS_MAP, LOCKS_PER_PROCESSOR * processors);
   }
 
   /** How many processors have rows of their own. */
   public int processors() {
-    return (int) (owns.byteSize() / Layout.Own.SIZE / Layout.OWN_SLOTS);
+    return (int) (owns.byteSize() / Layout.PercpuSlot.SIZE / Layout.PERCPU_SLOTS);
   }
 
   /** Gives the tables of full NAT the sizes that belong to the others', if there is any. */
@@ -514,7 +514,7 @@ public final class PlaneMaps implements AutoCloseable {
 
   /** Draws the factors for the hashes of clients, which decide where connections lie. */
   public void drawFactors() {
-    for (long at = Layout.Config.FACTOR; at < Layout.Config.SETS_IN_USE; at += Long.BYTES) {
+    for (long at = Layout.Config.HASH_FACTOR; at < Layout.Config.SETS_IN_USE; at += Long.BYTES) {
       config.set(JAVA_LONG, at, ThreadLocalRandom.current().nextLong() | 1);
     }
   }
@@ -548,7 +548,7 @@ public final class PlaneMaps implements AutoCloseable {
 
   /** Whether there is room for the ports of full NAT. */
   public boolean hasFullNat() {
-    return sources.byteSize() == (long) realLimit() * Layout.Source.SIZE;
+    return sources.byteSize() == (long) realLimit() * Layout.FnatSource.SIZE;
   }
 
   /** Whether there is room for the addresses of IPv6 clients. */

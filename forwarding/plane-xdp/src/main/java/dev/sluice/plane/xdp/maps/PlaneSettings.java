@@ -80,14 +80,17 @@ public final class PlaneSettings {
     for (int i = 0; i < timeouts.length; i++) {
       config.set(JAVA_INT, Layout.Config.TIMEOUT + i * 4L, timeouts[i]);
     }
-    config.set(JAVA_INT, Layout.Config.SETTLE, Math.max(1, jiffiesPerSecond / 2));
+    config.set(JAVA_INT, Layout.Config.HALF_SECOND, Math.max(1, jiffiesPerSecond / 2));
   }
 
   /** Any thread, without a lock: the programs' knob is the only copy. */
   public void awaitConnections(boolean awaited) {
     try {
       SharedMemory.changeBits(
-          config, Layout.Config.KNOBS, Layout.KNOB_AWAITING, awaited ? Layout.KNOB_AWAITING : 0);
+          config,
+          Layout.Config.KNOBS,
+          Layout.KNOB_AWAITING_SYNC,
+          awaited ? Layout.KNOB_AWAITING_SYNC : 0);
     } catch (IllegalStateException _) {
       // The plane was closed, and its tables are no longer mapped.
     }
@@ -95,8 +98,8 @@ public final class PlaneSettings {
 
   /** Whether the programs drop the segments that the host would reset. */
   public boolean awaitsConnections() {
-    long from = config.get(JAVA_LONG, Layout.Config.AWAITING_FROM);
-    return (config.get(JAVA_INT, Layout.Config.KNOBS) & Layout.KNOB_AWAITING) != 0
+    long from = config.get(JAVA_LONG, Layout.Config.AWAIT_SYNC_FROM);
+    return (config.get(JAVA_INT, Layout.Config.KNOBS) & Layout.KNOB_AWAITING_SYNC) != 0
         || (from != 0 && System.nanoTime() >= from);
   }
 
@@ -105,8 +108,8 @@ public final class PlaneSettings {
     try {
       config.set(
           JAVA_LONG,
-          Layout.Config.AWAITING_FROM,
-          holdResets || nanos == 0 ? nanos : nanos | Layout.AWAITING_NO_HOLD);
+          Layout.Config.AWAIT_SYNC_FROM,
+          holdResets || nanos == 0 ? nanos : nanos | Layout.AWAIT_SYNC_NO_HOLD);
     } catch (IllegalStateException _) {
       // The plane was closed.
     }
@@ -116,7 +119,10 @@ public final class PlaneSettings {
     int secure = defence.secureTcp() ? Layout.KNOB_SECURE_TCP : 0;
     int flags = knobs.flags() | secure;
     int others =
-        Layout.KNOB_AWAITING | Layout.KNOB_MIGRATING | Layout.KNOB_SYNCED | Layout.KNOB_RECORDS;
+        Layout.KNOB_AWAITING_SYNC
+            | Layout.KNOB_MIGRATING
+            | Layout.KNOB_SYNC_ENABLED
+            | Layout.KNOB_SYNC_RECORDS;
     SharedMemory.changeBits(config, Layout.Config.KNOBS, ~others, flags);
     config.set(JAVA_INT, Layout.Config.DROP_RATE, defence.dropRate());
   }
@@ -154,9 +160,9 @@ public final class PlaneSettings {
 
   /** Reads and clears {@code ports_crowded}. */
   public boolean pollPortsCrowded() {
-    boolean crowded = config.get(JAVA_INT, Layout.Config.PORTS_CROWDED) != 0;
+    boolean crowded = config.get(JAVA_INT, Layout.Config.LPORTS_CROWDED) != 0;
     if (crowded) {
-      config.set(JAVA_INT, Layout.Config.PORTS_CROWDED, 0);
+      config.set(JAVA_INT, Layout.Config.LPORTS_CROWDED, 0);
     }
     return crowded;
   }

@@ -154,7 +154,7 @@ public final class PortTable {
   }
 
   /**
-   * Finds a connection's port where this version's {@code place_of_port} puts it.
+   * Finds a connection's port where this version's {@code lport_slot} puts it.
    *
    * @param serverPorts the ports of the server that the connection may go to
    * @return null: it goes to none of them
@@ -162,7 +162,7 @@ public final class PortTable {
   public @Nullable LocalPort find(
       long connection, Given port, InetAddress server, Protocol of, int... serverPorts) {
     int family = AddressBytes.family(server);
-    long local = shortAddress(address(port.address, family)) * Layout.OTHER_HASH;
+    long local = shortAddress(address(port.address, family)) * Layout.SECOND_HASH;
     long endpoint = shortAddress(server) | (long) of.number() << 48;
     for (int candidate : serverPorts) {
       long at = endpoint | (long) ServiceIndex.port(candidate) << 32;
@@ -185,7 +185,7 @@ public final class PortTable {
     static final int[] PORTS = IntStream.rangeClosed(1, 0xffff).toArray();
   }
 
-  /** {@code short_address} of stages/free_port.h. */
+  /** {@code addr_key32} of datapath/fnat/lport_alloc.h. */
   private static long shortAddress(InetAddress address) {
     return Integer.toUnsignedLong(
         address instanceof Inet6Address

@@ -88,19 +88,19 @@ public final class Programs implements AutoCloseable {
     TRACKED_XDP(
         "sluice_tracked",
         Layout.FAMILIES_XDP_MAP,
-        Layout.PROGRAM_TRACKED,
+        Layout.PROGRAM_KERNEL_CT,
         List.of("sluice_tracked_xdp")),
     /** Asks conntrack for {@link #TC}. */
     TRACKED_TC(
         "sluice_tracked",
         Layout.FAMILIES_TC_MAP,
-        Layout.PROGRAM_TRACKED,
+        Layout.PROGRAM_KERNEL_CT,
         List.of("sluice_tracked_tc")),
     /** Full NAT for {@link #XDP}, behind its stages. */
     FULL_XDP(
         "sluice_xdp",
         Layout.FAMILIES_XDP_MAP,
-        Layout.PROGRAM_SOURCE,
+        Layout.PROGRAM_FNAT_REQUEST,
         List.of(
             "sluice_xdp_source4",
             "sluice_xdp_source6",
@@ -111,7 +111,7 @@ public final class Programs implements AutoCloseable {
     FULL_TC(
         "sluice_tc",
         Layout.FAMILIES_TC_MAP,
-        Layout.PROGRAM_SOURCE,
+        Layout.PROGRAM_FNAT_REQUEST,
         List.of(
             "sluice_tc_source4",
             "sluice_tc_source6",
@@ -122,14 +122,14 @@ public final class Programs implements AutoCloseable {
     PROXY_XDP(
         "sluice_xdp",
         Layout.FAMILIES_XDP_MAP,
-        Layout.PROGRAM_COOKIE,
+        Layout.PROGRAM_SYNPROXY_COOKIE,
         List.of(
             "sluice_xdp_cookie4", "sluice_xdp_cookie6", "sluice_xdp_call4", "sluice_xdp_call6")),
     /** The SYN proxy for {@link #TC}, and for both what becomes of a server's answer. */
     PROXY_TC(
         "sluice_tc",
         Layout.FAMILIES_TC_MAP,
-        Layout.PROGRAM_COOKIE,
+        Layout.PROGRAM_SYNPROXY_COOKIE,
         List.of(
             "sluice_tc_cookie4",
             "sluice_tc_cookie6",
@@ -143,13 +143,13 @@ public final class Programs implements AutoCloseable {
     REPLAY_XDP(
         "sluice_xdp",
         Layout.FAMILIES_XDP_MAP,
-        Layout.PROGRAM_REPLAY,
+        Layout.PROGRAM_SYN_REPLAY,
         List.of("sluice_xdp_replay4", "sluice_xdp_replay6")),
     /** The same for {@link #TC}. */
     REPLAY_TC(
         "sluice_tc",
         Layout.FAMILIES_TC_MAP,
-        Layout.PROGRAM_REPLAY,
+        Layout.PROGRAM_SYN_REPLAY,
         List.of("sluice_tc_replay4", "sluice_tc_replay6")),
     /** Makes the records of new connections for other directors. */
     RECORDS("sluice_tc", "sluice_record", "sluice_probe"),

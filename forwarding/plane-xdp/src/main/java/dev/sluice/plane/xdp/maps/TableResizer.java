@@ -11,9 +11,9 @@ import java.lang.foreign.MemorySegment;
 import java.util.BitSet;
 
 /**
- * Resizes the part of the main connection table that is in use; {@code stages/conn_sets.h} says why
- * there is one. Each sweep compares it with the number of entries. When it no longer fits, a BPF
- * program moves the entries while packets go on.
+ * Resizes the part of the main connection table that is in use; {@code datapath/conn/conn_sets.h}
+ * says why there is one. Each sweep compares it with the number of entries. When it no longer fits,
+ * a BPF program moves the entries while packets go on.
  *
  * <pre>
  *   at rest     -> moving    more than half full, or less than an eighth
@@ -105,7 +105,7 @@ public final class TableResizer {
   /** Once a second, before any sweep. */
   public void poll() {
     long sets = SharedMemory.getLong(config, Layout.Config.SETS_IN_USE);
-    long spilled = SharedMemory.getLong(config, Layout.Config.SPILLED);
+    long spilled = SharedMemory.getLong(config, Layout.Config.OVERFLOW);
     steady = sets == setsInUse;
     spillsSteady = steady && spilled == spills;
     setsInUse = sets;
@@ -130,7 +130,7 @@ public final class TableResizer {
 
   /** The sweep has found an entry in this set that belongs into another. */
   public void misplaced(long set) {
-    misplaced.set((int) (set / Layout.SETS_AT_ONCE));
+    misplaced.set((int) (set / Layout.REHASH_SET_BATCH));
   }
 
   /** After a sweep that found so many entries. */
@@ -138,7 +138,7 @@ public final class TableResizer {
     int fitting = fitting(setsOf(setsInUse), entries, most, sparse);
     if (!isMoving() && fitting != setsOf(setsInUse)) {
       SharedMemory.putLong(config, Layout.Config.SETS_IN_USE, setsInUse << 32 | (fitting - 1));
-      misplaced.set(0, setsOf(setsInUse) / Layout.SETS_AT_ONCE);
+      misplaced.set(0, setsOf(setsInUse) / Layout.REHASH_SET_BATCH);
       var _ = move();
       return;
     }
@@ -148,7 +148,7 @@ public final class TableResizer {
     }
     if (moved.all && spillsSteady && moved.spilled == 0 && spills != 0) {
       // Fails when there is one more: then a later sweep does it.
-      boolean _ = SharedMemory.swapLong(config, Layout.Config.SPILLED, spills, 0);
+      boolean _ = SharedMemory.swapLong(config, Layout.Config.OVERFLOW, spills, 0);
     }
   }
 
@@ -157,17 +157,17 @@ public final class TableResizer {
 
   private Moved move() {
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment in = arena.allocate(Layout.Move.SIZE, 8);
-      MemorySegment out = arena.allocate(Layout.Move.SIZE, 8);
+      MemorySegment in = arena.allocate(Layout.RehashProgress.SIZE, 8);
+      MemorySegment out = arena.allocate(Layout.RehashProgress.SIZE, 8);
       int spilled = 0;
       int former = 0;
       int run = misplaced.nextSetBit(0);
       for (; run >= 0 && former < MOVES_AT_ONCE; run = misplaced.nextSetBit(run + 1)) {
-        in.set(JAVA_INT, Layout.Move.SET, run * Layout.SETS_AT_ONCE);
+        in.set(JAVA_INT, Layout.RehashProgress.NEXT_SET, run * Layout.REHASH_SET_BATCH);
         // For a repeated test run the kernel would wait two RCU grace periods.
         var _ = mover.testRun(in, out, MemorySegment.NULL, 1);
-        spilled += out.get(JAVA_INT, Layout.Move.SPILLED);
-        former += out.get(JAVA_INT, Layout.Move.FORMER);
+        spilled += out.get(JAVA_INT, Layout.RehashProgress.OVERFLOW_COUNT);
+        former += out.get(JAVA_INT, Layout.RehashProgress.OLD_COUNT);
       }
       return new Moved(spilled, former, run < 0);
     }

@@ -19,8 +19,8 @@ import java.util.function.IntSupplier;
 
 /**
  * Tells the programs which clients only default routes lead to, so that their replies need no route
- * lookup each ({@code stages/default_route.h}). Any change of a route or rule withdraws that at
- * once, and a later tick reads the kernel's tables again.
+ * lookup each ({@code datapath/packet/default_route.h}). Any change of a route or rule withdraws
+ * that at once, and a later tick reads the kernel's tables again.
  */
 public final class DefaultRoutes implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("dev.sluice.plane.xdp");
@@ -70,7 +70,7 @@ public final class DefaultRoutes implements AutoCloseable {
   /** Once a second, after the kernel's notifications were read. */
   public void tick() {
     ticksSinceReading++;
-    if (config.get(JAVA_INT, Layout.Config.NAT) == 0) {
+    if (config.get(JAVA_INT, Layout.Config.NAT_SERVERS) == 0) {
       return;
     }
     if (ticksSinceReading > (changed ? restTicks : AUDIT_TICKS)) {
@@ -118,12 +118,12 @@ public final class DefaultRoutes implements AutoCloseable {
 
     void withdraw() {
       valid = false;
-      SharedMemory.putInt(record, Layout.DefaultRoute.RENEWED, 0);
+      SharedMemory.putInt(record, Layout.DefaultRoute.RENEWED_AT, 0);
     }
 
     void renew(int now) {
       if (valid) {
-        SharedMemory.putInt(record, Layout.DefaultRoute.RENEWED, usesPathMtus() ? 0 : now);
+        SharedMemory.putInt(record, Layout.DefaultRoute.RENEWED_AT, usesPathMtus() ? 0 : now);
       }
     }
 
@@ -143,9 +143,9 @@ public final class DefaultRoutes implements AutoCloseable {
       InetAddress standIn =
           ipv6 ? Addresses.ofHalves((long) free << 48, 1) : Addresses.ofBits(free << 16 | 1);
       SharedMemory.letProgramsPass();
-      AddressBytes.write(record, Layout.DefaultRoute.STAND_IN, standIn);
-      write(Layout.DefaultRoute.WIDE, wide);
-      write(Layout.DefaultRoute.NARROW, narrow);
+      AddressBytes.write(record, Layout.DefaultRoute.LOOKUP_ADDRESS, standIn);
+      write(Layout.DefaultRoute.PREFIX16_BITS, wide);
+      write(Layout.DefaultRoute.PREFIX32_BITS, narrow);
       valid = true;
     }
 

@@ -11,8 +11,8 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * The next hops that the programs have found in the routing table ({@code find_next_hop} in {@code
- * include/hook.h}). Neighbours may share a slot, and then an idle one counts as used, too.
+ * The next hops that the programs have found in the routing table ({@code fib_lookup_next_hop} in
+ * {@code include/hook.h}). Neighbours may share a slot, and then an idle one counts as used, too.
  */
 public final class UsedHops {
   private static final MemorySegment UNUSED = MemorySegment.ofArray(new long[Layout.USED_HOPS]);

@@ -17,8 +17,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Writes the blocked networks (stages/admission.h): for each IP version one list that all services
- * share, and a list for each service that has blocks of its own.
+ * Writes the blocked networks (datapath/service/admission.h): for each IP version one list that all
+ * services share, and a list for each service that has blocks of its own.
  */
 final class BlockLists {
   private static final String FULL =
@@ -53,7 +53,7 @@ final class BlockLists {
               .collect(Collectors.groupingBy(prefix -> prefix.address() instanceof Inet6Address));
     }
     everywhere = blocked.everywhere(); // the same object next time, and soon compared
-    byIpv6.forEach((ipv6, list) -> wanted.put(Layout.BLOCKS_OF_ALL + (ipv6 ? 1 : 0), list));
+    byIpv6.forEach((ipv6, list) -> wanted.put(Layout.GLOBAL_BLOCK_LIST + (ipv6 ? 1 : 0), list));
     blocked
         .byService()
         .forEach((key, list) -> {
@@ -68,7 +68,7 @@ final class BlockLists {
         change(number, list, left.contains(number));
       } catch (PlaneException _) {
         services.values().stream()
-            .filter(s -> !s.removed && (s.number == number || number >= Layout.BLOCKS_OF_ALL))
+            .filter(s -> !s.removed && (s.number == number || number >= Layout.GLOBAL_BLOCK_LIST))
             .findFirst()
             .ifPresent(service -> capacity.leaveOut(service.key, FULL));
       }

@@ -20,8 +20,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the programs which packets the kernel may have to encrypt (stages/ipsec.h), and follows its
- * policies. They change seldom, and on most machines there are none.
+ * Tells the programs which packets the kernel may have to encrypt (datapath/packet/ipsec.h), and
+ * follows its policies. They change seldom, and on most machines there are none.
  */
 public final class Ipsec {
   private static final System.Logger LOG = System.getLogger("dev.sluice.plane.xdp");

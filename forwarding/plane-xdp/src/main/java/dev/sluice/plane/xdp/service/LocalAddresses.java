@@ -22,10 +22,10 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The addresses of ours that servers with full NAT see, as {@code stages/local_port.h} reads them.
- * Each different list lies in a row of its own in the table of addresses; a server's record says
- * where. A row stays as long as a server has it, and its place is used again when there is no other
- * left.
+ * The addresses of ours that servers with full NAT see, as {@code datapath/fnat/lport_assign.h}
+ * reads them. Each different list lies in a row of its own in the table of addresses; a server's
+ * record says where. A row stays as long as a server has it, and its place is used again when there
+ * is no other left.
  *
  * <p>Rows are made under a lock, as a migration's last walk asks for numbers on another thread.
  */
@@ -53,7 +53,7 @@ public final class LocalAddresses {
     sources = maps.sources;
     addresses = maps.localAddresses;
     // An adopted plane's connections may have addresses that no server has any more.
-    for (int i = Layout.LOCALS - 1; i > 0 && end == 1; i--) {
+    for (int i = Layout.MAX_LOCAL_ADDRS - 1; i > 0 && end == 1; i--) {
       long at = (long) i * Layout.Address.SIZE;
       if ((addresses.get(JAVA_LONG, at) | addresses.get(JAVA_LONG, at + Long.BYTES)) != 0) {
         end = i + 1;
@@ -72,7 +72,7 @@ public final class LocalAddresses {
               .findFirst()
               .orElse(null);
     }
-    if (known == null && end < Layout.LOCALS) {
+    if (known == null && end < Layout.MAX_LOCAL_ADDRS) {
       known = row(List.of(address));
     }
     if (known != null) {
@@ -83,13 +83,13 @@ public final class LocalAddresses {
 
   /** Lets the ports of a server go on in turn, as another plane gave them. */
   void turn(int real, int next) {
-    sources.set(JAVA_INT, line(real) + Layout.Source.NEXT, next);
+    sources.set(JAVA_INT, line(real) + Layout.FnatSource.PORT_CURSOR, next);
   }
 
   /** Reads what a server of an adopted plane sees, so that nothing changes for it meanwhile. */
   synchronized FullNat adopt(int real, int family) {
     long line = line(real);
-    int range = sources.get(JAVA_INT, line + Layout.Source.RANGE);
+    int range = sources.get(JAVA_INT, line + Layout.FnatSource.ADDR_RANGE);
     int first = range & 0xffff;
     int count = range >>> 16;
     List<InetAddress> row = new ArrayList<>();
@@ -101,12 +101,12 @@ public final class LocalAddresses {
       ofReal.put(real, List.copyOf(row));
       end = Math.max(end, first + count);
     }
-    int tells = sources.get(JAVA_INT, line + Layout.Source.TELLS);
+    int tells = sources.get(JAVA_INT, line + Layout.FnatSource.ADDR_METHOD);
     return new FullNat(row, tells < TELLS.size() ? TELLS.get(tells) : ClientAddress.HIDDEN);
   }
 
   private static long line(int real) {
-    return (long) real * Layout.Source.SIZE;
+    return (long) real * Layout.FnatSource.SIZE;
   }
 
   /**
@@ -124,9 +124,11 @@ public final class LocalAddresses {
     if (before == null) {
       // Another director may have begun at the first port, and the server remembers it.
       sources.set(
-          JAVA_INT, line + Layout.Source.NEXT, ThreadLocalRandom.current().nextInt(1 << 16));
+          JAVA_INT,
+          line + Layout.FnatSource.PORT_CURSOR,
+          ThreadLocalRandom.current().nextInt(1 << 16));
     }
-    SharedMemory.putInt(sources, line + Layout.Source.RANGE, first | local.size() << 16);
+    SharedMemory.putInt(sources, line + Layout.FnatSource.ADDR_RANGE, first | local.size() << 16);
     ofReal.put(real, List.copyOf(local));
   }
 
@@ -137,24 +139,29 @@ public final class LocalAddresses {
    */
   void write(int real, ClientAddress tells, int room, boolean narrow) {
     writeRoom(real, room, narrow);
-    SharedMemory.putInt(sources, line(real) + Layout.Source.TELLS, TELLS.indexOf(tells));
+    SharedMemory.putInt(sources, line(real) + Layout.FnatSource.ADDR_METHOD, TELLS.indexOf(tells));
   }
 
   /** Lets a server see its clients themselves: NAT behind a SYN proxy. */
   void showClients(int real) {
     writeRoom(real, 0, false);
-    SharedMemory.putInt(sources, line(real) + Layout.Source.TELLS, Layout.TELLS_SOURCE);
+    SharedMemory.putInt(
+        sources, line(real) + Layout.FnatSource.ADDR_METHOD, Layout.CLIENT_ADDR_AS_SOURCE);
   }
 
   /** The last byte of that word is the programs': {@code unstamped}. */
   private void writeRoom(int real, int room, boolean narrow) {
     SharedMemory.changeBits(
-        sources, line(real) + Layout.Source.ROOM, 0xff_ffff, room | (narrow ? 1 << Short.SIZE : 0));
+        sources,
+        line(real) + Layout.FnatSource.HEADER_RESERVE,
+        0xff_ffff,
+        room | (narrow ? 1 << Short.SIZE : 0));
   }
 
   /** Whether {@link #showClients} has been called for this server with full NAT. */
   public static boolean showsClients(PlaneMaps maps, int real) {
-    return maps.sources.get(JAVA_INT, line(real) + Layout.Source.TELLS) == Layout.TELLS_SOURCE;
+    return maps.sources.get(JAVA_INT, line(real) + Layout.FnatSource.ADDR_METHOD)
+        == Layout.CLIENT_ADDR_AS_SOURCE;
   }
 
   /** The most bytes of a packet that this takes. */
@@ -175,7 +182,7 @@ public final class LocalAddresses {
   /** Forgets a server. */
   void forget(int real) {
     if (ofReal.remove(real) != null) {
-      sources.asSlice(line(real), Layout.Source.SIZE).fill((byte) 0);
+      sources.asSlice(line(real), Layout.FnatSource.SIZE).fill((byte) 0);
     }
   }
 
@@ -193,7 +200,7 @@ public final class LocalAddresses {
   }
 
   private int free(int count) {
-    if (end + count <= Layout.LOCALS) {
+    if (end + count <= Layout.MAX_LOCAL_ADDRS) {
       end += count;
       return end - count;
     }
@@ -201,7 +208,7 @@ public final class LocalAddresses {
     rows.keySet().removeIf(row -> !used.contains(row));
     numbers.clear();
     int first = 1;
-    while (first + count <= Layout.LOCALS) {
+    while (first + count <= Layout.MAX_LOCAL_ADDRS) {
       int next = after(first, count);
       if (next == first) {
         return first;
@@ -209,7 +216,7 @@ public final class LocalAddresses {
       first = next;
     }
     throw new PlaneException(
-        "there is no room for more than " + (Layout.LOCALS - 1) + " local addresses");
+        "there is no room for more than " + (Layout.MAX_LOCAL_ADDRS - 1) + " local addresses");
   }
 
   /** The end of a row that lies there; the place itself when it is free. */

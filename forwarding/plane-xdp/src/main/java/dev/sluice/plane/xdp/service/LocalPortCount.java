@@ -18,8 +18,8 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Counts the ports that connections with full NAT have, as {@code stages/local_port.h} gives them:
- * a server of several services has one set of ports for all.
+ * Counts the ports that connections with full NAT have, as {@code datapath/fnat/lport_assign.h}
+ * gives them: a server of several services has one set of ports for all.
  */
 final class LocalPortCount {
   private LocalPortCount() {}

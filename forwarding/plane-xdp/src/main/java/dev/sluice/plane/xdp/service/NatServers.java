@@ -26,7 +26,7 @@ final class NatServers {
   }
 
   private static long same(int real) {
-    return (long) real * Layout.Load.SIZE + Layout.Load.SAME;
+    return (long) real * Layout.RealLoad.SIZE + Layout.RealLoad.NEXT_ALIAS_IDX;
   }
 
   /** Enters a server, whose replies are recognised from now on. */
@@ -67,6 +67,7 @@ final class NatServers {
   }
 
   private void count(int delta) {
-    SharedMemory.putInt(config, Layout.Config.NAT, config.get(JAVA_INT, Layout.Config.NAT) + delta);
+    SharedMemory.putInt(
+        config, Layout.Config.NAT_SERVERS, config.get(JAVA_INT, Layout.Config.NAT_SERVERS) + delta);
   }
 }

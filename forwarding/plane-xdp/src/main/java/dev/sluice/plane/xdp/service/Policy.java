@@ -6,7 +6,10 @@ import dev.sluice.lvs.scheduler.SchedulerKind;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.options.Compatibility;
 
-/** The {@code enum policy} of include/types.h with its flags: how the programs choose a server. */
+/**
+ * The {@code enum sched_policy} of include/types.h with its flags: how the programs choose a
+ * server.
+ */
 final class Policy {
   private Policy() {}
 

@@ -10,7 +10,8 @@ import java.util.stream.IntStream;
 /**
  * NAT behind a SYN proxy. To the tables it is full NAT from addresses that are in no packet: their
  * ports only name the place where the SYN proxy keeps what it knows of a connection ({@code
- * stages/proxied_nat.h}). So all that carries full NAT's ports to another plane carries these.
+ * datapath/synproxy/synproxy_nat.h}). So all that carries full NAT's ports to another plane carries
+ * these.
  */
 public final class ProxiedNat {
   /** Each has 65,535 ports for a server. */

@@ -41,7 +41,7 @@ public final class RealServerRecords {
   private int fresh = 1;
 
   private final RecordBuffer record = new RecordBuffer(Layout.Real.SIZE);
-  private final RecordBuffer nextHop = new RecordBuffer(Layout.Hop.SIZE);
+  private final RecordBuffer nextHop = new RecordBuffer(Layout.NextHop.SIZE);
 
   /** The server whose record is being written; 0: none. */
   private int unfinished;
@@ -102,12 +102,12 @@ public final class RealServerRecords {
             | full(real.method);
     int hopFlags = hopFlags(hop);
     record.clear();
-    station(record, Layout.Real.PLAIN, hop);
+    station(record, Layout.Real.DR_HOP, hop);
     record.putInt(
-        Layout.Real.PLAIN + Layout.PlainHop.MTU,
+        Layout.Real.DR_HOP + Layout.DrHop.MTU,
         fastPathMtus(flags, real.method == ForwardingMethod.DR, hopFlags));
     station(record, Layout.Real.HOP, hop);
-    record.putInt(Layout.Real.HOP + Layout.Hop.FLAGS, hopFlags);
+    record.putInt(Layout.Real.HOP + Layout.NextHop.FLAGS, hopFlags);
     InetAddress gateway = hop.gateway();
     if (gateway != null) {
       record.put(Layout.Real.GATEWAY, gateway.getAddress());
@@ -118,7 +118,7 @@ public final class RealServerRecords {
     record.putByte(Layout.Real.METHOD, number(real.method));
     record.putByte(Layout.Real.FLAGS, flags);
     record.putByte(Layout.Real.PAUSED, paused(real.lost));
-    record.putInt(Layout.Real.SERVICE, service.number);
+    record.putInt(Layout.Real.SERVICE_IDX, service.number);
     record.putInt(Layout.Real.WEIGHT, real.weight);
     record.copyTo(reals, line(real.number));
   }
@@ -133,18 +133,18 @@ public final class RealServerRecords {
 
   /** What tells full NAT from NAT. */
   private static int full(ForwardingMethod method) {
-    return method == ForwardingMethod.FULLNAT ? Layout.REAL_FULL : 0;
+    return method == ForwardingMethod.FULLNAT ? Layout.REAL_FNAT : 0;
   }
 
   /** Sets the forwarding method. */
   void method(int real, ForwardingMethod method) {
     reals.set(JAVA_BYTE, line(real) + Layout.Real.METHOD, (byte) number(method));
-    flags(real, (flags(real) & ~Layout.REAL_FULL) | full(method));
+    flags(real, (flags(real) & ~Layout.REAL_FNAT) | full(method));
     plain(real);
   }
 
   public ForwardingMethod method(int real) {
-    return (flags(real) & Layout.REAL_FULL) != 0
+    return (flags(real) & Layout.REAL_FNAT) != 0
         ? ForwardingMethod.FULLNAT
         : numbered(reals.get(JAVA_BYTE, line(real) + Layout.Real.METHOD));
   }
@@ -195,7 +195,7 @@ public final class RealServerRecords {
    * @return whether it was open
    */
   boolean pause(int real) {
-    return SharedMemory.exchangeInt(reals, line(real) + Layout.Real.PLAIN + Layout.PlainHop.MTU, 0)
+    return SharedMemory.exchangeInt(reals, line(real) + Layout.Real.DR_HOP + Layout.DrHop.MTU, 0)
         != 0;
   }
 
@@ -210,7 +210,7 @@ public final class RealServerRecords {
   }
 
   int service(int real) {
-    return reals.get(JAVA_INT, line(real) + Layout.Real.SERVICE);
+    return reals.get(JAVA_INT, line(real) + Layout.Real.SERVICE_IDX);
   }
 
   void weight(int real, int weight) {
@@ -229,7 +229,8 @@ public final class RealServerRecords {
 
   /** Sets whether it gets nobody new, not even persistent clients, and why. */
   void lost(int real, ServiceTable.Lost lost) {
-    int others = flags(real) & ~(Layout.REAL_LOST | Layout.REAL_DRAINED | Layout.REAL_ENDED);
+    int others =
+        flags(real) & ~(Layout.REAL_LOST | Layout.REAL_DRAINED | Layout.REAL_DRAIN_EXPIRED);
     reals.set(JAVA_BYTE, line(real) + Layout.Real.PAUSED, paused(lost));
     flags(real, others | lostFlags(lost));
     plain(real);
@@ -249,7 +250,7 @@ public final class RealServerRecords {
       case FAILED -> Layout.REAL_LOST;
       case DRAINED, DRAINED_WITHOUT_SESSIONS -> Layout.REAL_LOST | Layout.REAL_DRAINED;
       case DRAINED_WITH_FLOWS, PAUSED -> Layout.REAL_DRAINED;
-      case ENDED -> Layout.REAL_LOST | Layout.REAL_ENDED;
+      case ENDED -> Layout.REAL_LOST | Layout.REAL_DRAIN_EXPIRED;
     };
   }
 
@@ -266,7 +267,7 @@ public final class RealServerRecords {
           ? ServiceTable.Lost.DRAINED
           : ServiceTable.Lost.DRAINED_WITH_FLOWS;
     }
-    if ((flags & Layout.REAL_ENDED) != 0) {
+    if ((flags & Layout.REAL_DRAIN_EXPIRED) != 0) {
       return ServiceTable.Lost.ENDED;
     }
     return (flags & Layout.REAL_LOST) != 0 ? ServiceTable.Lost.FAILED : ServiceTable.Lost.NO;
@@ -301,22 +302,24 @@ public final class RealServerRecords {
     if (real == unfinished) {
       return;
     }
-    long plain = line(real) + Layout.Real.PLAIN;
+    long plain = line(real) + Layout.Real.DR_HOP;
     int flags = flags(real);
     long hop =
-        line(real) + Layout.Real.HOP + ((flags & Layout.REAL_HOP) == 0 ? 0 : Layout.Hop.SIZE);
-    int hopFlags = reals.get(JAVA_INT, hop + Layout.Hop.FLAGS);
+        line(real)
+            + Layout.Real.HOP
+            + ((flags & Layout.REAL_SECOND_HOP) == 0 ? 0 : Layout.NextHop.SIZE);
+    int hopFlags = reals.get(JAVA_INT, hop + Layout.NextHop.FLAGS);
     int mtus = fastPathMtus(flags, method(real) == ForwardingMethod.DR, hopFlags);
-    MemorySegment now = reals.asSlice(hop, Layout.Hop.FLAGS);
-    MemorySegment before = reals.asSlice(plain, Layout.Hop.FLAGS);
+    MemorySegment now = reals.asSlice(hop, Layout.NextHop.FLAGS);
+    MemorySegment before = reals.asSlice(plain, Layout.NextHop.FLAGS);
     if (now.mismatch(before) >= 0) {
-      boolean read = SharedMemory.exchangeInt(reals, plain + Layout.PlainHop.MTU, 0) != 0;
+      boolean read = SharedMemory.exchangeInt(reals, plain + Layout.DrHop.MTU, 0) != 0;
       if (read) {
         SharedMemory.letProgramsPass();
       }
       before.copyFrom(now);
     }
-    SharedMemory.putInt(reals, plain + Layout.PlainHop.MTU, mtus);
+    SharedMemory.putInt(reals, plain + Layout.DrHop.MTU, mtus);
   }
 
   /** The longest packets of the fast path, from XDP in the lower half and from tc; 0: none. */
@@ -343,17 +346,17 @@ public final class RealServerRecords {
   /** Writes the hop that programs do not read now, then makes it the one they read. */
   public void hop(int real, Hop hop) {
     int flags = flags(real);
-    boolean second = (flags & Layout.REAL_HOP) == 0;
+    boolean second = (flags & Layout.REAL_SECOND_HOP) == 0;
     nextHop.clear();
     station(nextHop, 0, hop);
-    nextHop.putInt(Layout.Hop.FLAGS, hopFlags(hop));
-    nextHop.copyTo(reals, line(real) + Layout.Real.HOP + (second ? Layout.Hop.SIZE : 0));
+    nextHop.putInt(Layout.NextHop.FLAGS, hopFlags(hop));
+    nextHop.copyTo(reals, line(real) + Layout.Real.HOP + (second ? Layout.NextHop.SIZE : 0));
     InetAddress gateway = hop.gateway();
     if (gateway != null) {
       long which = second ? Layout.Address.SIZE : 0;
       AddressBytes.write(reals, line(real) + Layout.Real.GATEWAY + which, gateway);
     }
-    flags(real, second ? flags | Layout.REAL_HOP : flags & ~Layout.REAL_HOP);
+    flags(real, second ? flags | Layout.REAL_SECOND_HOP : flags & ~Layout.REAL_SECOND_HOP);
     plain(real);
   }
 
@@ -362,11 +365,11 @@ public final class RealServerRecords {
     MacAddress mac = hop.mac();
     MacAddress source = hop.source();
     if (mac != null && source != null) {
-      draft.put(at + Layout.Hop.DST, mac.bytes());
-      draft.put(at + Layout.Hop.SRC, source.bytes());
+      draft.put(at + Layout.NextHop.DST, mac.bytes());
+      draft.put(at + Layout.NextHop.SRC, source.bytes());
     }
     if (hop.gateway() != null) {
-      draft.putInt(at + Layout.Hop.IFINDEX, hop.ifindex());
+      draft.putInt(at + Layout.NextHop.IFINDEX, hop.ifindex());
     }
   }
 

@@ -123,10 +123,13 @@ final class RealServers {
 
   /**
    * For a server that gets clients again. Its next handshake would make the old failures look like
-   * a false alarm, and the next alarm would come later (stages/server_watch.h).
+   * a false alarm, and the next alarm would come later (datapath/redispatch/handshake_stats.h).
    */
   private void forgetFailedHandshakes(Real real) {
-    streaks.set(JAVA_INT, (long) real.number * Layout.Streak.SIZE + Layout.Streak.PENDING, 0);
+    streaks.set(
+        JAVA_INT,
+        (long) real.number * Layout.HandshakeStats.SIZE + Layout.HandshakeStats.PENDING_SYNS,
+        0);
   }
 
   private void lost(Real real, ServiceTable.Lost lost) {

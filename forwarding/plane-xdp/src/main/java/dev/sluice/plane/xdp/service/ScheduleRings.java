@@ -39,7 +39,7 @@ final class ScheduleRings {
   private final ScheduleMemory pool;
   private final int sequencePicks;
   private final Compatibility like;
-  private final RecordBuffer ring = new RecordBuffer(Layout.Ring.SIZE);
+  private final RecordBuffer ring = new RecordBuffer(Layout.SchedRing.SIZE);
 
   ScheduleRings(
       MemorySegment services, ScheduleMemory pool, int sequencePicks, Compatibility like) {
@@ -54,7 +54,7 @@ final class ScheduleRings {
   }
 
   private static long ring(int service, int which) {
-    return line(service) + Layout.Service.RING + (long) which * Layout.Ring.SIZE;
+    return line(service) + Layout.Service.RING + (long) which * Layout.SchedRing.SIZE;
   }
 
   /** The content of a ring. */
@@ -67,12 +67,13 @@ final class ScheduleRings {
 
   /** Takes the room that an adopted plane's service uses. */
   void adopt(Service service) {
-    service.activeRing = services.get(JAVA_INT, line(service.number) + Layout.Service.ACTIVE) & 1;
+    service.activeRing =
+        services.get(JAVA_INT, line(service.number) + Layout.Service.ACTIVE_RING) & 1;
     long at = ring(service.number, service.activeRing);
-    int base = services.get(JAVA_INT, at + Layout.Ring.BASE);
-    int picks = services.get(JAVA_INT, at + Layout.Ring.PERIOD);
-    if (services.get(JAVA_INT, at + Layout.Ring.POLICY) == Layout.POLICY_SEQUENCE) {
-      picks += services.get(JAVA_INT, at + Layout.Ring.PREAMBLE);
+    int base = services.get(JAVA_INT, at + Layout.SchedRing.BASE);
+    int picks = services.get(JAVA_INT, at + Layout.SchedRing.PERIOD);
+    if (services.get(JAVA_INT, at + Layout.SchedRing.POLICY) == Layout.POLICY_SEQUENCE) {
+      picks += services.get(JAVA_INT, at + Layout.SchedRing.PREAMBLE);
     }
     pool.reserve(base, picks);
     service.extents[service.activeRing] =
@@ -87,8 +88,8 @@ final class ScheduleRings {
       return roster;
     }
     long at = ring(service.number, service.activeRing);
-    long next = SharedMemory.getLong(services, at + Layout.Ring.NEXT);
-    if (services.get(JAVA_INT, at + Layout.Ring.POLICY) == Layout.POLICY_SEQUENCE) {
+    long next = SharedMemory.getLong(services, at + Layout.SchedRing.CURSOR);
+    if (services.get(JAVA_INT, at + Layout.SchedRing.POLICY) == Layout.POLICY_SEQUENCE) {
       return service.sequence.after(next, scheduler);
     }
     int last = (int) (next >>> 32) - 1;
@@ -123,14 +124,15 @@ final class ScheduleRings {
     service.roster = roster;
     int which = 1 - service.activeRing;
     pool.write(extent, content.numbers);
-    ring.putInt(Layout.Ring.BASE, extent.base());
-    ring.putInt(Layout.Ring.PREAMBLE, content.preamble);
-    ring.putInt(Layout.Ring.PERIOD, content.period);
-    ring.putInt(Layout.Ring.POLICY, content.policy);
-    ring.putLong(Layout.Ring.NEXT, content.next);
+    ring.putInt(Layout.SchedRing.BASE, extent.base());
+    ring.putInt(Layout.SchedRing.PREAMBLE, content.preamble);
+    ring.putInt(Layout.SchedRing.PERIOD, content.period);
+    ring.putInt(Layout.SchedRing.POLICY, content.policy);
+    ring.putLong(Layout.SchedRing.CURSOR, content.next);
     ring.copyTo(services, ring(service.number, which));
-    services.set(JAVA_INT, line(service.number) + Layout.Service.TOP + which * 4L, content.top);
-    SharedMemory.putInt(services, line(service.number) + Layout.Service.ACTIVE, which);
+    services.set(
+        JAVA_INT, line(service.number) + Layout.Service.WRR_TOP_LEVEL + which * 4L, content.top);
+    SharedMemory.putInt(services, line(service.number) + Layout.Service.ACTIVE_RING, which);
     if (extent.length() == 0 || extent.base() != before.base()) {
       pool.release(before);
     }
@@ -155,7 +157,7 @@ final class ScheduleRings {
 
   private Content content(Service service, ServerOrder<RealKey> roster) {
     int policy = Policy.of(service.kind, service.scheduling, service.key.protocol(), like);
-    int hash = policy | (repeats(service) ? Layout.POLICY_REPEATS : 0);
+    int hash = policy | (repeats(service) ? Layout.POLICY_DETERMINISTIC : 0);
     service.sequence = Sequence.none();
     return switch (service.kind) {
       case RR, WRR -> turns(service, roster);

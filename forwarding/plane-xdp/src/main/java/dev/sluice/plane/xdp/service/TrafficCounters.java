@@ -127,7 +127,7 @@ public final class TrafficCounters {
     return result;
   }
 
-  /** The handshakes that a service's clients have completed; see {@code include/busy.h}. */
+  /** The handshakes that a service's clients have completed; see {@code include/percpu.h}. */
   public long completed(int service) {
     return serviceCounter(service, Verdict.FORWARDED);
   }
@@ -201,12 +201,12 @@ public final class TrafficCounters {
 
   /** Connections that count as active. */
   public int active(int real) {
-    return (int) load(real, Layout.Load.ACTIVE);
+    return (int) load(real, Layout.RealLoad.ACTIVE);
   }
 
   /** All other connections. */
   public int inactive(int real) {
-    return (int) load(real, Layout.Load.INACTIVE);
+    return (int) load(real, Layout.RealLoad.INACTIVE);
   }
 
   public boolean hasEntries(int real) {
@@ -217,16 +217,17 @@ public final class TrafficCounters {
    * When the server is overloaded (docs/development/ipvs.md#thresholds); {@code upper} 0: never.
    */
   void thresholds(int real, int upper, int lower) {
-    long at = (long) real * Layout.Load.SIZE;
-    SharedMemory.putInt(loads, at + Layout.Load.LOWER, lower > 0 ? lower : upper - upper / 4);
-    SharedMemory.putInt(loads, at + Layout.Load.UPPER, upper);
+    long at = (long) real * Layout.RealLoad.SIZE;
+    SharedMemory.putInt(
+        loads, at + Layout.RealLoad.LOWER_THRESHOLD, lower > 0 ? lower : upper - upper / 4);
+    SharedMemory.putInt(loads, at + Layout.RealLoad.UPPER_THRESHOLD, upper);
     boolean overloaded = upper > 0 && active(real) + inactive(real) >= upper;
-    SharedMemory.putInt(loads, at + Layout.Load.OVERLOADED, overloaded ? 1 : 0);
+    SharedMemory.putInt(loads, at + Layout.RealLoad.OVERLOADED, overloaded ? 1 : 0);
   }
 
   private long load(int real, int field) {
     held.collectServer(real);
-    return Math.max(0, SharedMemory.getLong(loads, (long) real * Layout.Load.SIZE + field));
+    return Math.max(0, SharedMemory.getLong(loads, (long) real * Layout.RealLoad.SIZE + field));
   }
 
   /** Packets by verdict. */

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** Collects the services that the plane cannot carry, with reason and remedy. */
 public final class UnsupportedServices {
   /** Schedulers walk through at most so many servers. */
-  private static final int MOST_SERVERS = Layout.LINES_AT_MOST * Layout.POOL_LINE;
+  private static final int MOST_SERVERS = Layout.MAX_POOL_LINES * Layout.POOL_LINE;
 
   /** By position, the services of the last table that the plane carries; null: it does not. */
   private ServiceTable.@Nullable Service[] carried = new ServiceTable.Service[0];

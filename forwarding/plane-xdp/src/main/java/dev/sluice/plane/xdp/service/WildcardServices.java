@@ -34,7 +34,9 @@ import org.jspecify.annotations.Nullable;
 final class WildcardServices {
   private static final int FTP_PORT = 21;
   private static final String TOO_MANY_RULES =
-      "a plane holds " + Layout.RULES + " match rules of firewall marks, the first ones apply";
+      "a plane holds "
+          + Layout.MAX_MARK_RULES
+          + " match rules of firewall marks, the first ones apply";
 
   private final PlaneMaps maps;
   private final RealServerRecords lines;
@@ -66,13 +68,13 @@ final class WildcardServices {
         wanted.stream()
             .filter(r -> marks.containsKey(VirtualServer.Key.ofMark(r.mark(), r.ipVersion())))
             .toList();
-    if (inUse.size() > Layout.RULES) {
+    if (inUse.size() > Layout.MAX_MARK_RULES) {
       inUse.stream()
-          .skip(Layout.RULES)
+          .skip(Layout.MAX_MARK_RULES)
           .map(r -> VirtualServer.Key.ofMark(r.mark(), r.ipVersion()))
           .distinct()
           .forEach(key -> capacity.leaveOut(key, TOO_MANY_RULES));
-      inUse = inUse.subList(0, Layout.RULES);
+      inUse = inUse.subList(0, Layout.MAX_MARK_RULES);
     }
     List<Integer> numbers = new ArrayList<>();
     for (MarkRule r : inUse) {
@@ -81,40 +83,40 @@ final class WildcardServices {
     }
     if (!inUse.equals(rules) || !numbers.equals(written)) {
       // None while they change: a packet must not see half of one.
-      SharedMemory.putInt(maps.config, Layout.Config.RULES, 0);
+      SharedMemory.putInt(maps.config, Layout.Config.RULE_COUNT, 0);
       SharedMemory.letProgramsPass();
       for (int i = 0; i < inUse.size(); i++) {
         rule(i, inUse.get(i), numbers.get(2 * i), numbers.get(2 * i + 1));
       }
       SharedMemory.letProgramsPass();
-      SharedMemory.putInt(maps.config, Layout.Config.RULES, inUse.size());
+      SharedMemory.putInt(maps.config, Layout.Config.RULE_COUNT, inUse.size());
       rules = inUse;
       written = List.copyOf(numbers);
     }
-    bits |= inUse.isEmpty() ? 0 : Layout.FEATURE_RULES;
+    bits |= inUse.isEmpty() ? 0 : Layout.FEATURE_MARK_RULES;
     services.forEach(this::writeFtp);
-    found = bits | (blocks ? Layout.FEATURE_BLOCKS : 0);
+    found = bits | (blocks ? Layout.FEATURE_BLOCK_LIST : 0);
     write();
     writeCommon(services);
   }
 
   /** The bits that a service needs; one of a firewall mark is added to {@code marks}. */
   private static int features(Service s, Map<VirtualServer.Key, Integer> marks) {
-    int bits = s.fullNat ? Layout.FEATURE_FULL : 0;
+    int bits = s.fullNat ? Layout.FEATURE_FNAT : 0;
     if (s.removed) {
       return bits;
     }
     if (s.key.mark() != 0) {
       marks.put(s.key, s.number);
     } else if (s.key.port() == 0) {
-      bits |= Layout.FEATURE_PORTS;
+      bits |= Layout.FEATURE_ALL_PORTS;
     } else if (hasFtpPort(s.key) && s.persistence.timeoutSeconds() > 0) {
       bits |= Layout.FEATURE_FTP;
     }
-    bits |= s.features.timeouts().equals(Timeouts.PLANE) ? 0 : Layout.FEATURE_TIMES;
+    bits |= s.features.timeouts().equals(Timeouts.PLANE) ? 0 : Layout.FEATURE_CUSTOM_TIMEOUTS;
     bits |= s.features.connectionLog() == null ? 0 : Layout.FEATURE_LOG;
     bits |= s.features.redispatch() ? Layout.FEATURE_REDISPATCH : 0;
-    return bits | (s.features.engine() == null ? 0 : Layout.FEATURE_CALLS);
+    return bits | (s.features.engine() == null ? 0 : Layout.FEATURE_SIP);
   }
 
   private static boolean hasFtpPort(VirtualServer.Key key) {
@@ -141,7 +143,7 @@ final class WildcardServices {
 
   /** A service has got a server with full NAT since the last table. */
   void enableFullNat() {
-    found |= Layout.FEATURE_FULL;
+    found |= Layout.FEATURE_FNAT;
     write();
   }
 
@@ -168,7 +170,7 @@ final class WildcardServices {
     int bits =
         found
             | (traced ? Layout.FEATURE_TRACE : 0)
-            | (tracked ? Layout.FEATURE_TRACKED : 0)
+            | (tracked ? Layout.FEATURE_KERNEL_CT : 0)
             | (published ? Layout.FEATURE_PUBLISHED : 0)
             | (ipsec.rules().isEmpty() ? 0 : Layout.FEATURE_IPSEC);
     SharedMemory.putInt(maps.config, Layout.Config.FEATURES, bits);
@@ -177,20 +179,20 @@ final class WildcardServices {
 
   /** Writes which ports full NAT may use. */
   void ports(PortRange ports) {
-    maps.config.set(JAVA_SHORT, Layout.Config.FIRST_PORT, (short) PortRange.FIRST);
-    maps.config.set(JAVA_SHORT, Layout.Config.GAP_FROM, (short) ports.gapFrom());
-    maps.config.set(JAVA_SHORT, Layout.Config.GAP, (short) ports.gap());
-    SharedMemory.putInt(maps.config, Layout.Config.PORTS, ports.count());
+    maps.config.set(JAVA_SHORT, Layout.Config.LPORT_FIRST, (short) PortRange.FIRST);
+    maps.config.set(JAVA_SHORT, Layout.Config.LPORT_GAP_START, (short) ports.gapFrom());
+    maps.config.set(JAVA_SHORT, Layout.Config.LPORT_GAP_SIZE, (short) ports.gap());
+    SharedMemory.putInt(maps.config, Layout.Config.LPORT_COUNT, ports.count());
   }
 
   /**
    * Writes the shortest timeout of any service: until then an entry has not expired, and
-   * stages/fast.h need not look up the service's own.
+   * datapath/fast/fast_lookup.h need not look up the service's own.
    */
   void writeCommon(Collection<Service> services) {
     int common = Math.min(timeout(ConnectionState.ESTABLISHED), timeout(ConnectionState.UDP));
     int own = services.stream().mapToInt(WildcardServices::shortestTimeout).min().orElse(common);
-    SharedMemory.putInt(maps.config, Layout.Config.COMMON, Math.min(common, own));
+    SharedMemory.putInt(maps.config, Layout.Config.MIN_ESTABLISHED_TIMEOUT, Math.min(common, own));
   }
 
   private static int shortestTimeout(Service service) {
@@ -220,18 +222,19 @@ final class WildcardServices {
   }
 
   private void rule(int place, MarkRule r, int service, int ifindex) {
-    long at = (long) place * Layout.Rule.SIZE;
-    MemorySegment line = maps.rules.asSlice(at, Layout.Rule.SIZE);
+    long at = (long) place * Layout.MarkRule.SIZE;
+    MemorySegment line = maps.rules.asSlice(at, Layout.MarkRule.SIZE);
     line.fill((byte) 0);
-    line.set(JAVA_INT, Layout.Rule.SERVICE, service);
-    line.set(JAVA_INT, Layout.Rule.IFINDEX, ifindex);
-    prefix(line, Layout.Rule.SOURCE, Layout.Rule.SOURCE_MASK, r.source());
-    prefix(line, Layout.Rule.DESTINATION, Layout.Rule.DESTINATION_MASK, r.destination());
-    ports(line, Layout.Rule.SOURCE_PORTS, r.sourcePorts());
-    ports(line, Layout.Rule.DESTINATION_PORTS, r.destinationPorts());
+    line.set(JAVA_INT, Layout.MarkRule.SERVICE_IDX, service);
+    line.set(JAVA_INT, Layout.MarkRule.IFINDEX, ifindex);
+    prefix(line, Layout.MarkRule.SOURCE, Layout.MarkRule.SOURCE_MASK, r.source());
+    prefix(line, Layout.MarkRule.DESTINATION, Layout.MarkRule.DESTINATION_MASK, r.destination());
+    ports(line, Layout.MarkRule.SOURCE_PORTS, r.sourcePorts());
+    ports(line, Layout.MarkRule.DESTINATION_PORTS, r.destinationPorts());
     Protocol protocol = r.protocol();
-    line.set(JAVA_BYTE, Layout.Rule.PROTOCOL, (byte) (protocol == null ? 0 : protocol.number()));
-    line.set(JAVA_BYTE, Layout.Rule.FAMILY, (byte) r.ipVersion());
+    line.set(
+        JAVA_BYTE, Layout.MarkRule.PROTOCOL, (byte) (protocol == null ? 0 : protocol.number()));
+    line.set(JAVA_BYTE, Layout.MarkRule.FAMILY, (byte) r.ipVersion());
   }
 
   private static void prefix(

@@ -71,15 +71,15 @@ final class LoadSurvey {
     long before = loadHash;
     loadHash = 0;
     for (int real = 1; real < serverLimit; real++) {
-      long at = (long) real * Layout.Load.SIZE;
-      long active = maps.loads.get(JAVA_LONG, at + Layout.Load.ACTIVE);
-      long inactive = maps.loads.get(JAVA_LONG, at + Layout.Load.INACTIVE);
+      long at = (long) real * Layout.RealLoad.SIZE;
+      long active = maps.loads.get(JAVA_LONG, at + Layout.RealLoad.ACTIVE);
+      long inactive = maps.loads.get(JAVA_LONG, at + Layout.RealLoad.INACTIVE);
       if ((active | inactive) != 0) {
         connections += active + inactive;
         loadHash = ((loadHash * MIX + real) * MIX + active) * MIX + inactive;
         loadedServers.set(real);
         loadedServices.set(
-            maps.reals.get(JAVA_INT, (long) real * Layout.Real.SIZE + Layout.Real.SERVICE));
+            maps.reals.get(JAVA_INT, (long) real * Layout.Real.SIZE + Layout.Real.SERVICE_IDX));
       }
     }
     loadChanged = loadHash != before;
@@ -98,12 +98,12 @@ final class LoadSurvey {
         hash = (hash * MIX + service) * MIX + persistence;
       }
       int flags = maps.services.get(JAVA_INT, at + Layout.Service.FLAGS);
-      for (int i = 0; (flags & Layout.SERVICE_OWN_TIMES) != 0 && i < OWN_TIMEOUTS; i++) {
-        int timeout = maps.services.get(JAVA_INT, at + Layout.Service.OWN_TIME + i * 4L);
+      for (int i = 0; (flags & Layout.SERVICE_CUSTOM_TIMEOUTS) != 0 && i < OWN_TIMEOUTS; i++) {
+        int timeout = maps.services.get(JAVA_INT, at + Layout.Service.TIMEOUT + i * 4L);
         hash = (hash * MIX + service) * MIX + timeout;
       }
       // These two kinds forward packets without an entry.
-      boolean hashed = maps.services.get(JAVA_INT, at + Layout.Service.HASHED) != 0;
+      boolean hashed = maps.services.get(JAVA_INT, at + Layout.Service.LAST_STATELESS_SYN) != 0;
       boolean onePacket = (flags & Layout.SERVICE_ONE_PACKET) != 0;
       flooded |= hashed;
       if (pollDrops(service) || hashed || onePacket || service % ROUND_TICKS == round) {

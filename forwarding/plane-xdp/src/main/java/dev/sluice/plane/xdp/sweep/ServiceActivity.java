@@ -151,10 +151,10 @@ public final class ServiceActivity {
     long moved = 0;
     long refused = 0;
     for (RealView real : service.all()) {
-      long at = (long) real.number() * Layout.Streak.SIZE;
-      if (SharedMemory.getInt(streaks, at + Layout.Streak.ABANDONED) != 0) {
-        int left = SharedMemory.exchangeInt(streaks, at + Layout.Streak.ABANDONED, 0);
-        int leftRefused = SharedMemory.exchangeInt(streaks, at + Layout.Streak.REFUSED, 0);
+      long at = (long) real.number() * Layout.HandshakeStats.SIZE;
+      if (SharedMemory.getInt(streaks, at + Layout.HandshakeStats.ABANDONED) != 0) {
+        int left = SharedMemory.exchangeInt(streaks, at + Layout.HandshakeStats.ABANDONED, 0);
+        int leftRefused = SharedMemory.exchangeInt(streaks, at + Layout.HandshakeStats.REFUSED, 0);
         embryonic.abandoned(real.number(), left, leftRefused);
         moved += left;
         refused += leftRefused;

@@ -215,7 +215,7 @@ public final class Sweep implements AutoCloseable {
     List<TcpProbe> probes = ended.end(number -> readings.names().service(number));
     if (!probes.isEmpty()) {
       // Their answers have no entry, and must not wait for a record.
-      SharedMemory.putInt(recording, Layout.Recording.ENDED_AT, clock.now() | 1);
+      SharedMemory.putInt(recording, Layout.SyncState.ENDED_AT, clock.now() | 1);
     }
     return probes;
   }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the virtual addresses that clients of a firewall mark's NAT servers connected to:
- * answers are sent from there (stages/nat_service.h).
+ * answers are sent from there (datapath/nat/nat_vip.h).
  */
 final class ClientDestinations {
   private static final int MOST_TARGETS = 8;
@@ -73,7 +73,7 @@ final class ClientDestinations {
         JAVA_LONG_UNALIGNED,
         Layout.NatClient.CLIENT + Long.BYTES,
         ipv6 ? Long.reverseBytes(low) : 0);
-    soughtKey.set(JAVA_INT_UNALIGNED, Layout.NatClient.REAL, real);
+    soughtKey.set(JAVA_INT_UNALIGNED, Layout.NatClient.REAL_IDX, real);
     soughtKey.set(
         JAVA_SHORT_UNALIGNED, Layout.NatClient.CLIENT_PORT, Short.reverseBytes((short) port));
     for (Target target : usual) {
@@ -125,7 +125,7 @@ final class ClientDestinations {
                 AddressBytes.high(client),
                 AddressBytes.low(client),
                 port(keys, key + Layout.NatClient.CLIENT_PORT),
-                keys.get(JAVA_INT_UNALIGNED, key + Layout.NatClient.REAL)),
+                keys.get(JAVA_INT_UNALIGNED, key + Layout.NatClient.REAL_IDX)),
             new Destination(
                 Protocol.of(keys.get(JAVA_INT_UNALIGNED, key + Layout.NatClient.PROTOCOL)),
                 AddressBytes.read(
@@ -159,7 +159,7 @@ final class ClientDestinations {
           key,
           Layout.NatClient.CLIENT,
           AddressBytes.of(c.clientHigh(), c.clientLow(), to.address()));
-      key.set(JAVA_INT_UNALIGNED, Layout.NatClient.REAL, real);
+      key.set(JAVA_INT_UNALIGNED, Layout.NatClient.REAL_IDX, real);
       key.set(
           JAVA_SHORT_UNALIGNED,
           Layout.NatClient.CLIENT_PORT,

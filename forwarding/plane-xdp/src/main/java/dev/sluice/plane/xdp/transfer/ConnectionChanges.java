@@ -227,7 +227,7 @@ final class ConnectionChanges {
   private long ways() {
     long setsInUse = SharedMemory.getLong(config, Layout.Config.SETS_IN_USE);
     long sets = Math.max((int) setsInUse, (int) (setsInUse >>> 32)) + 1L;
-    return SharedMemory.getLong(config, Layout.Config.SPILLED) == 0
+    return SharedMemory.getLong(config, Layout.Config.OVERFLOW) == 0
         ? Math.min(sets * Layout.WAYS, table.byteSize() / Layout.Conn.SIZE)
         : table.byteSize() / Layout.Conn.SIZE;
   }
@@ -246,11 +246,11 @@ final class ConnectionChanges {
     complete = false;
     now = jiffies;
     look++;
-    recorded = (SharedMemory.getInt(config, Layout.Config.KNOBS) & Layout.KNOB_RECORDS) != 0;
+    recorded = (SharedMemory.getInt(config, Layout.Config.KNOBS) & Layout.KNOB_SYNC_RECORDS) != 0;
     times.set(look & TIMES - 1, pair(opened, now));
     begins[look & LOOKS - 1] = changes;
     crowded =
-        SharedMemory.getLong(config, Layout.Config.SPILLED) != 0
+        SharedMemory.getLong(config, Layout.Config.OVERFLOW) != 0
             && (int) SharedMemory.getLong(config, Layout.Config.SETS_IN_USE) + 1
                 == capacity / Layout.WAYS;
     postponed.stream().forEach(way -> report(way, (int) marks.get(way)));

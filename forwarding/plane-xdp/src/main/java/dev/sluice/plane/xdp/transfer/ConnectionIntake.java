@@ -128,7 +128,7 @@ final class ConnectionIntake {
       return new Entered(taken, unknown, homeless, clashes.countNew(clashed), writer.recycled());
     } finally {
       if (halfOpen) {
-        SharedMemory.putInt(maps.recording, Layout.Recording.ENTERED_AT, now | 1);
+        SharedMemory.putInt(maps.recording, Layout.SyncState.PEER_HANDSHAKE_AT, now | 1);
       }
       if (written > 0) {
         listener.copied(Arrays.copyOf(keys, written), halfOpen);
@@ -205,7 +205,7 @@ final class ConnectionIntake {
     long second = ipv6 ? Long.reverseBytes(c.clientLow()) : 0;
     short port = Short.reverseBytes((short) c.clientPort());
     if (c.detail() instanceof SharedConnection.Call(String id)) {
-      // As the programs make a template's key: stages/persist.h.
+      // As the programs make a template's key: datapath/service/persist.h.
       long call = SipCalls.hash(id, maps.config.get(JAVA_LONG, Layout.Config.SEED));
       long client = first;
       first ^= Integer.toUnsignedLong((int) call);
@@ -228,7 +228,7 @@ final class ConnectionIntake {
     return key;
   }
 
-  /** The key of such an entry: {@code make_flow} in stages/flow.h. */
+  /** The key of such an entry: {@code flow_init} in datapath/conn/flow.h. */
   private long key(long first, long second, short port, int service, boolean ipv6) {
     int client = ipv6 ? AddressBytes.clientHash(first, second, secrets) : (int) first;
     return Integer.toUnsignedLong(client)

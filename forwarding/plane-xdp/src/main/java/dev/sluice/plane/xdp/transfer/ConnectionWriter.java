@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes connections of another plane into the tables: the plane's own programs do it ({@code
- * stages/migrate.h} and {@code migrate_port.h}), for a packet full of them at a time.
+ * datapath/sync/migrate.h} and {@code migrate_port.h}), for a packet full of them at a time.
  */
 final class ConnectionWriter {
   /** A connection whose local port another one has here; the fields are as in memory. */
@@ -30,7 +30,7 @@ final class ConnectionWriter {
     ESTABLISHED(Layout.MIGRATED_ESTABLISHED),
     HALF_OPEN(Layout.MIGRATED_HALF_OPEN),
     /** Another director's, whose clock runs a little differently. */
-    FOREIGN(Layout.MIGRATED_FOREIGN),
+    FOREIGN(Layout.MIGRATED_FROM_PEER),
     /** The same from a director that does not send its clock. */
     UNDATED(Layout.MIGRATED_UNDATED),
     /** Another director's handshake, or the template that it implies. */
@@ -73,7 +73,8 @@ final class ConnectionWriter {
       int clashesBefore = clashes.size();
       run();
       // In a table that was never full, the cause may be a lock that another processor held.
-      if (homeless > homelessBefore && maps.config.get(JAVA_INT, Layout.Config.FULL_AT) == 0) {
+      if (homeless > homelessBefore
+          && maps.config.get(JAVA_INT, Layout.Config.TABLE_FULL_AT) == 0) {
         homeless = homelessBefore;
         clashes.subList(clashesBefore, clashes.size()).clear();
         run();
@@ -91,15 +92,15 @@ final class ConnectionWriter {
             maps.program(program)
                 .testRun(full, MemorySegment.NULL, MemorySegment.NULL, 1)
                 .returned();
-        homeless += sum % Layout.ONE_RECYCLED;
-        recycled += sum / Layout.ONE_RECYCLED;
+        homeless += sum % Layout.MIGRATE_ONE_RECYCLED;
+        recycled += sum / Layout.MIGRATE_ONE_RECYCLED;
       }
     }
 
     private void readOutcomes() {
       for (long at = 0; at < (long) count * entryBytes; at += entryBytes) {
         int outcome = packet.get(JAVA_BYTE, at + Layout.MigratedPort.OUTCOME);
-        if (outcome == Layout.OUTCOME_NO_ROOM) {
+        if (outcome == Layout.OUTCOME_TABLE_FULL) {
           homeless++;
         } else if (outcome == Layout.OUTCOME_RECYCLED) {
           recycled++;
@@ -109,7 +110,7 @@ final class ConnectionWriter {
                   packet.get(JAVA_LONG, at + Layout.MigratedConn.CLIENT),
                   packet.get(JAVA_LONG, at + Layout.MigratedConn.CLIENT + Long.BYTES),
                   packet.get(JAVA_SHORT, at + Layout.MigratedConn.PORT),
-                  packet.get(JAVA_INT, at + Layout.MigratedConn.SERVICE),
+                  packet.get(JAVA_INT, at + Layout.MigratedConn.SERVICE_IDX),
                   packet.get(JAVA_SHORT, at + Layout.MigratedPort.PORT)));
         }
       }
@@ -127,9 +128,10 @@ final class ConnectionWriter {
   ConnectionWriter(PlaneMaps maps, ServiceTables tables, Arena arena) {
     this.maps = maps;
     this.tables = tables;
-    plain = new Batch("sluice_inherit", Layout.MigratedConn.SIZE, Layout.CONNS_AT_ONCE, arena);
+    plain = new Batch("sluice_inherit", Layout.MigratedConn.SIZE, Layout.MIGRATE_CONN_BATCH, arena);
     withPorts =
-        new Batch("sluice_inherit_ports", Layout.MigratedPort.SIZE, Layout.PORTS_AT_ONCE, arena);
+        new Batch(
+            "sluice_inherit_ports", Layout.MigratedPort.SIZE, Layout.MIGRATE_PORT_BATCH, arena);
   }
 
   /**
@@ -159,32 +161,32 @@ final class ConnectionWriter {
     MemorySegment packet = batch.packet;
     packet.set(JAVA_LONG, at + Layout.MigratedConn.CLIENT, client);
     packet.set(JAVA_LONG, at + Layout.MigratedConn.CLIENT + Long.BYTES, clientRest);
-    packet.set(JAVA_INT, at + Layout.MigratedConn.SERVICE, service);
-    packet.set(JAVA_INT, at + Layout.MigratedConn.REAL, real);
-    packet.set(JAVA_INT, at + Layout.MigratedConn.SEEN, seen);
+    packet.set(JAVA_INT, at + Layout.MigratedConn.SERVICE_IDX, service);
+    packet.set(JAVA_INT, at + Layout.MigratedConn.REAL_IDX, real);
+    packet.set(JAVA_INT, at + Layout.MigratedConn.LAST_SEEN, seen);
     packet.set(JAVA_SHORT, at + Layout.MigratedConn.PORT, port);
     packet.set(JAVA_BYTE, at + Layout.MigratedConn.STATE, (byte) state.number());
     packet.set(JAVA_BYTE, at + Layout.MigratedConn.KIND, (byte) kind.number);
     if (address != 0 && local != null) {
       var numbers = local.numbers();
-      packet.set(JAVA_INT, at + Layout.MigratedPort.SEQUENCE, numbers.sequence());
-      packet.set(JAVA_INT, at + Layout.MigratedPort.STAMP, numbers.timestamp());
-      packet.set(JAVA_INT, at + Layout.MigratedPort.ANSWER, numbers.answer());
-      packet.set(JAVA_INT, at + Layout.MigratedPort.ENDS, numbers.nextSequence());
-      packet.set(JAVA_INT, at + Layout.MigratedPort.LAST_STAMP, numbers.nextTimestamp());
+      packet.set(JAVA_INT, at + Layout.MigratedPort.SEQ_DELTA, numbers.sequence());
+      packet.set(JAVA_INT, at + Layout.MigratedPort.TSVAL_DELTA, numbers.timestamp());
+      packet.set(JAVA_INT, at + Layout.MigratedPort.REPLY_SEQ_DELTA, numbers.answer());
+      packet.set(JAVA_INT, at + Layout.MigratedPort.CLOSE_INFO, numbers.nextSequence());
+      packet.set(JAVA_INT, at + Layout.MigratedPort.LAST_TSVAL, numbers.nextTimestamp());
       packet.set(
           JAVA_SHORT, at + Layout.MigratedPort.PORT, (short) ServiceIndex.port(local.port()));
-      packet.set(JAVA_SHORT, at + Layout.MigratedPort.LOCAL, (short) address);
+      packet.set(JAVA_SHORT, at + Layout.MigratedPort.ADDR_IDX, (short) address);
       packet.set(
           JAVA_SHORT,
           at + Layout.MigratedPort.SERVER_PORT,
           (short) ServiceIndex.port(local.serverPort()));
       packet.set(JAVA_BYTE, at + Layout.MigratedPort.PROTOCOL, (byte) local.protocol().number());
-      packet.set(JAVA_BYTE, at + Layout.MigratedPort.PROXIED, (byte) numbers.proxied());
-      packet.set(JAVA_INT, at + Layout.MigratedPort.ANSWER_STAMP, numbers.answerTimestamp());
-      packet.set(JAVA_INT, at + Layout.MigratedPort.FIRST, numbers.first());
-      packet.set(JAVA_SHORT, at + Layout.MigratedPort.TOLD, (short) numbers.told());
-      packet.set(JAVA_BYTE, at + Layout.MigratedPort.HEADER, (byte) numbers.told());
+      packet.set(JAVA_BYTE, at + Layout.MigratedPort.SYNPROXY_STATE, (byte) numbers.proxied());
+      packet.set(JAVA_INT, at + Layout.MigratedPort.REPLY_TSVAL_DELTA, numbers.answerTimestamp());
+      packet.set(JAVA_INT, at + Layout.MigratedPort.FIRST_SEQ, numbers.first());
+      packet.set(JAVA_SHORT, at + Layout.MigratedPort.DELIVERY_BITS, (short) numbers.told());
+      packet.set(JAVA_BYTE, at + Layout.MigratedPort.HEADER_LEN, (byte) numbers.told());
     }
   }
 

@@ -15,7 +15,8 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the local ports of this plane's connections, where {@code stages/local_port.h} has them.
+ * Finds the local ports of this plane's connections, where {@code datapath/fnat/lport_assign.h} has
+ * them.
  */
 final class LocalPorts {
   private static final int FTP_PORT = 21;

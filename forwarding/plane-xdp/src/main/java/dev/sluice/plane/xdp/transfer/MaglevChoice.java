@@ -10,7 +10,7 @@ import dev.sluice.plane.xdp.maps.PlaneMaps;
 
 /**
  * The server that a service's {@code maglev} table has for a client now, read from what the
- * programs read: {@code choose_hash} in schedulers/hash.h, without its fallback. While the table is
+ * programs read: {@code sched_hash} in schedulers/hash.h, without its fallback. While the table is
  * being replaced, the answer may be wrong.
  */
 final class MaglevChoice {
@@ -23,18 +23,18 @@ final class MaglevChoice {
    */
   static int of(PlaneMaps maps, long way, long key, boolean ipv6) {
     long service = (key >>> Layout.SERVICE_SHIFT) * Layout.Service.SIZE;
-    int active = SharedMemory.getInt(maps.services, service + Layout.Service.ACTIVE) & 1;
-    long ring = service + Layout.Service.RING + (long) active * Layout.Ring.SIZE;
-    int policy = maps.services.get(JAVA_INT, ring + Layout.Ring.POLICY);
+    int active = SharedMemory.getInt(maps.services, service + Layout.Service.ACTIVE_RING) & 1;
+    long ring = service + Layout.Service.RING + (long) active * Layout.SchedRing.SIZE;
+    int policy = maps.services.get(JAVA_INT, ring + Layout.SchedRing.POLICY);
     if ((policy & Layout.POLICY_MASK) != Layout.POLICY_MH
-        || maps.services.get(JAVA_INT, ring + Layout.Ring.PERIOD) != SlotTable.MAGLEV) {
+        || maps.services.get(JAVA_INT, ring + Layout.SchedRing.PERIOD) != SlotTable.MAGLEV) {
       return 0;
     }
     int client = Integer.reverseBytes(ipv6 ? folded(maps, way) : (int) key);
     if ((policy & Layout.POLICY_PORT) != 0) {
       client += Short.toUnsignedInt(Short.reverseBytes((short) (key >>> Integer.SIZE)));
     }
-    long pick = maps.services.get(JAVA_INT, ring + Layout.Ring.BASE);
+    long pick = maps.services.get(JAVA_INT, ring + Layout.SchedRing.BASE);
     long at = (pick + SlotTable.maglevSlot(client)) * Integer.BYTES;
     return at < maps.pool.byteSize() ? maps.pool.get(JAVA_INT, at) & Layout.REAL_MASK : 0;
   }

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Migrates connections from a plane with another layout to the new one, whose own program enters
- * them ({@code stages/migrate.h}).
+ * them ({@code datapath/sync/migrate.h}).
  *
  * <pre>
  *   expected -> copied    all connections, while the old programs forward; on any thread
@@ -339,7 +339,7 @@ public final class Migration {
       this.from = from;
       entries = new ConnectionWriter(maps, tables, arena);
       key = arena.allocate(JAVA_LONG);
-      call = arena.allocate(Layout.Call.SIZE, 8);
+      call = arena.allocate(Layout.SipCallId.SIZE, 8);
     }
 
     boolean add(Connection c) {

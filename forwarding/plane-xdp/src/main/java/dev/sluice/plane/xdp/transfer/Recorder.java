@@ -100,17 +100,17 @@ public final class Recorder implements AutoCloseable {
     boolean sends = now.synced() && (devices == null || devices.attachRecordExit());
     int count = 0;
     for (Recipient to : sends ? now.recipients() : List.<Recipient>of()) {
-      int device = count < Layout.RECIPIENTS ? deviceTo(to) : 0;
+      int device = count < Layout.MAX_RECIPIENTS ? deviceTo(to) : 0;
       if (device != 0) {
         writeRecipient(count++, to, device);
       }
     }
-    SharedMemory.putInt(recording, Layout.Recording.RECIPIENTS, count);
+    SharedMemory.putInt(recording, Layout.SyncState.RECIPIENTS, count);
     SharedMemory.changeBits(
         maps.config,
         Layout.Config.KNOBS,
-        Layout.KNOB_SYNCED | Layout.KNOB_RECORDS,
-        (now.synced() ? Layout.KNOB_SYNCED : 0) | (count > 0 ? Layout.KNOB_RECORDS : 0));
+        Layout.KNOB_SYNC_ENABLED | Layout.KNOB_SYNC_RECORDS,
+        (now.synced() ? Layout.KNOB_SYNC_ENABLED : 0) | (count > 0 ? Layout.KNOB_SYNC_RECORDS : 0));
     if (devices != null && !now.synced()) {
       devices.detachRecordExit();
     }
@@ -131,17 +131,17 @@ public final class Recorder implements AutoCloseable {
 
   /** A program that reads it meanwhile may send one record that its recipient discards. */
   private void writeRecipient(int slot, Recipient to, int device) {
-    MemorySegment next = MemorySegment.ofArray(new long[Layout.Recipient.SIZE / Long.BYTES]);
-    writeKey(next, Layout.Recipient.KEY, to.key());
-    next.set(JAVA_LONG, Layout.Recipient.CHANNEL, to.channel());
-    next.set(JAVA_LONG, Layout.Recipient.CLOCK, to.clockNanos());
-    AddressBytes.write(next, Layout.Recipient.ADDRESS, to.address());
-    AddressBytes.write(next, Layout.Recipient.SOURCE, to.source());
-    next.set(JAVA_INT, Layout.Recipient.IFINDEX, device);
-    next.set(JAVA_SHORT, Layout.Recipient.PORT, (short) ServiceIndex.port(to.port()));
-    next.set(JAVA_SHORT, Layout.Recipient.FAMILY, (short) AddressBytes.family(to.address()));
-    long at = Layout.Recording.RECIPIENT + (long) slot * Layout.Recipient.SIZE;
-    recording.asSlice(at, Layout.Recipient.SIZE).copyFrom(next);
+    MemorySegment next = MemorySegment.ofArray(new long[Layout.SyncRecipient.SIZE / Long.BYTES]);
+    writeKey(next, Layout.SyncRecipient.KEY, to.key());
+    next.set(JAVA_LONG, Layout.SyncRecipient.CHANNEL, to.channel());
+    next.set(JAVA_LONG, Layout.SyncRecipient.CLOCK, to.clockNanos());
+    AddressBytes.write(next, Layout.SyncRecipient.ADDRESS, to.address());
+    AddressBytes.write(next, Layout.SyncRecipient.SOURCE, to.source());
+    next.set(JAVA_INT, Layout.SyncRecipient.IFINDEX, device);
+    next.set(JAVA_SHORT, Layout.SyncRecipient.PORT, (short) ServiceIndex.port(to.port()));
+    next.set(JAVA_SHORT, Layout.SyncRecipient.FAMILY, (short) AddressBytes.family(to.address()));
+    long at = Layout.SyncState.RECIPIENT + (long) slot * Layout.SyncRecipient.SIZE;
+    recording.asSlice(at, Layout.SyncRecipient.SIZE).copyFrom(next);
   }
 
   /**
@@ -153,7 +153,9 @@ public final class Recorder implements AutoCloseable {
       int slot = key.number() & 1;
       if ((valid & 1 << slot) == 0) {
         writeKey(
-            recording, Layout.Recording.COOKIE_KEY + (long) slot * Layout.Secret.SIZE, key.key());
+            recording,
+            Layout.SyncState.COOKIE_KEY + (long) slot * Layout.SiphashKey.SIZE,
+            key.key());
         valid |= 1 << slot;
       }
     }
@@ -161,8 +163,8 @@ public final class Recorder implements AutoCloseable {
     valid |= keys.isEmpty() ? 0 : lastCookieSlots | olderCookieSlots;
     int signer = keys.isEmpty() ? 0 : keys.getFirst().number() & 1;
     long wallClock = System.currentTimeMillis() * 1_000_000 - System.nanoTime();
-    SharedMemory.putLong(recording, Layout.Recording.COOKIE_CLOCK, wallClock);
-    SharedMemory.putInt(recording, Layout.Recording.COOKIE_KEYS, valid | signer << Short.SIZE);
+    SharedMemory.putLong(recording, Layout.SyncState.COOKIE_CLOCK, wallClock);
+    SharedMemory.putInt(recording, Layout.SyncState.COOKIE_KEYS, valid | signer << Short.SIZE);
   }
 
   private static void writeKey(MemorySegment to, long at, Secret key) {

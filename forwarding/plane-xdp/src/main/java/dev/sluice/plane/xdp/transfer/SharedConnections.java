@@ -197,7 +197,7 @@ public final class SharedConnections implements ConnectionStore {
       Set<VirtualServer.Key> byTable = marks.mayHaveMoved() ? Set.of() : wanted;
       boolean anew = otherTables.getAndSet(false) || !byTable.equals(withheld);
       if (lastLook == 0 || (anew && !(withheld.isEmpty() && byTable.isEmpty()))) {
-        markServices(Layout.Service.UNSHARED, byTable); // the programs send no records of these
+        markServices(Layout.Service.NO_SYNC, byTable); // the programs send no records of these
       }
       withheld = byTable;
       lastLook = marks.look(clock.getAsInt(), anew);
@@ -209,7 +209,7 @@ public final class SharedConnections implements ConnectionStore {
   private IntFunction<@Nullable Server> namesForRemovals() {
     TableReader.Names names = readings.names();
     return real -> {
-      long at = (long) real * Layout.Real.SIZE + Layout.Real.SERVICE;
+      long at = (long) real * Layout.Real.SIZE + Layout.Real.SERVICE_IDX;
       VirtualServer.Key service = names.service(maps.reals.get(JAVA_INT, at));
       RealKey key = names.real(real);
       return service == null || key == null
@@ -455,7 +455,7 @@ public final class SharedConnections implements ConnectionStore {
         return;
       }
       int meta = SharedMemory.getInt(maps.connections, at + Layout.Conn.META);
-      int seen = SharedMemory.getInt(maps.connections, at + Layout.Conn.SEEN);
+      int seen = SharedMemory.getInt(maps.connections, at + Layout.Conn.LAST_SEEN);
       ConnectionState state = ConnectionState.of(meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK);
       int real = meta & Layout.REAL_MASK;
       Server server = server(names, (int) (key >>> Layout.SERVICE_SHIFT), real);
@@ -469,7 +469,7 @@ public final class SharedConnections implements ConnectionStore {
         marks.postpone(way); // the next index has its local port
       } else if (made != null
           && made.detail() instanceof LocalPort port
-          && port.numbers().proxied() == Layout.PROXY_WAITING) {
+          && port.numbers().proxied() == Layout.SYNPROXY_WAITING) {
         marks.again(way); // its numbers are not known yet, and its state will not say when
       } else if (made != null
           && SharedMemory.getLong(maps.connections, at + Layout.Conn.KEY) == key) {
@@ -482,7 +482,7 @@ public final class SharedConnections implements ConnectionStore {
       long at = way * Layout.Conn.SIZE;
       long key = SharedMemory.getLong(maps.connections, at + Layout.Conn.KEY);
       int meta = SharedMemory.getInt(maps.connections, at + Layout.Conn.META);
-      int idle = idle(now - SharedMemory.getInt(maps.connections, at + Layout.Conn.SEEN));
+      int idle = idle(now - SharedMemory.getInt(maps.connections, at + Layout.Conn.LAST_SEEN));
       ConnectionState state = ConnectionState.of(meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK);
       if (key <= 0 || !ConnectionChanges.isHandshake(state) || idle > HALF_OPEN.toMillis() / 10) {
         return;
@@ -558,7 +558,7 @@ public final class SharedConnections implements ConnectionStore {
     synchronized (marking) {
       if (markedWith != readings.names() || !servedByPeers.equals(markedElsewhere)) {
         markedWith = readings.names();
-        markServices(Layout.Service.ELSEWHERE, servedByPeers);
+        markServices(Layout.Service.SERVED_BY_PEER, servedByPeers);
       }
       markedElsewhere = servedByPeers; // comparing a set with itself takes no time
     }

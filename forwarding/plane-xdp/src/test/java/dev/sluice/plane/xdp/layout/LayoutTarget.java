@@ -22,9 +22,11 @@ record LayoutTarget(
               "sluice_xdp.bpf.c sluice_tc.bpf.c sluice_which.bpf.c",
               "include/types.h include/record_types.h include/log_types.h",
               """
-              drops | table_description | migrated_\\w+ | port_outcome | move | server_answer | chooser
-              | PROGRAM_\\w+ | IPSEC_(TO|FROM|BYTES) | (CONNS|PORTS|SETS|TOTALS)_AT_ONCE | ONE_RECYCLED
-              | SET_SHIFT | SPILL | FORMER | LINES_AT_MOST | (SERVICE|OTHER)_HASH
+              drops | table_description | migrated_\\w+ | port_outcome | rehash_progress
+              | which_result | which_origin
+              | PROGRAM_\\w+ | IPSEC_(TO|FROM|BYTES) | MIGRATE_(CONN|PORT|TOTAL)_BATCH | REHASH_SET_BATCH
+              | MIGRATE_ONE_RECYCLED | SET_SHIFT | CHOICE_(OVERFLOW|BEFORE_RESIZE) | MAX_POOL_LINES
+              | (SERVICE|SECOND)_HASH
               | config | counters | replays | outgoings | proofs | trace_records | due_records | questions
               """,
               true),

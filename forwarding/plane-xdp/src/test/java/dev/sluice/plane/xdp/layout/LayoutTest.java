@@ -58,18 +58,18 @@ class LayoutTest {
 
   @Test
   void fieldsThatJavaAccessesTogetherAreNeighbours() {
-    assertThat(Layout.Conn.SEEN).isEqualTo(Layout.Conn.META + Integer.BYTES);
-    assertThat(Layout.Source.NARROW).isEqualTo(Layout.Source.ROOM + Short.BYTES);
-    assertThat(Layout.Recording.COOKIE_SIGNER)
-        .isEqualTo(Layout.Recording.COOKIE_KEYS + Short.BYTES);
-    assertThat(Layout.Config.SETS_IN_USE).isEqualTo(Layout.Config.FACTOR + 3 * Long.BYTES);
+    assertThat(Layout.Conn.LAST_SEEN).isEqualTo(Layout.Conn.META + Integer.BYTES);
+    assertThat(Layout.FnatSource.LOW_MTU).isEqualTo(Layout.FnatSource.HEADER_RESERVE + Short.BYTES);
+    assertThat(Layout.SyncState.COOKIE_SIGNER)
+        .isEqualTo(Layout.SyncState.COOKIE_KEYS + Short.BYTES);
+    assertThat(Layout.Config.SETS_IN_USE).isEqualTo(Layout.Config.HASH_FACTOR + 3 * Long.BYTES);
   }
 
   @Test
   void structsBeginLikeThoseThatJavaWritesTheSameWay() {
     assertThat(Layout.MigratedPort.CONN).isZero();
-    assertThat(List.of(Layout.PlainHop.DST, Layout.PlainHop.SRC, Layout.PlainHop.IFINDEX))
-        .containsExactly(Layout.Hop.DST, Layout.Hop.SRC, Layout.Hop.IFINDEX);
+    assertThat(List.of(Layout.DrHop.DST, Layout.DrHop.SRC, Layout.DrHop.IFINDEX))
+        .containsExactly(Layout.NextHop.DST, Layout.NextHop.SRC, Layout.NextHop.IFINDEX);
   }
 
   /** Directors of other versions read it. A field may only take the place of a spare one. */

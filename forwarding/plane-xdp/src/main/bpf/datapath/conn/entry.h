@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
+/*
+ * entry: what an entry of the connection tables says, and what it counts for.
+ *
+ * in:       an entry's meta and time
+ * out:      its state, whether it has expired; the connections of its real server
+ * maps:     reals, services, config (read), loads (atomics)
+ * verdicts: none
+ */
+#ifndef SLUICE_ENTRY_H
+#define SLUICE_ENTRY_H
+
+#include "../../include/load.h"
+
+/* States that count as active (docs/development/ipvs.md#states-and-times), as bits. */
+#define ACTIVE_STATES                                                                     \
+	(1U << ST_ESTABLISHED | 1U << ST_SYN_SENT | 1U << ST_SYN_RECV | 1U << ST_SYNACK | \
+	 1U << ST_ESTABLISHED_NEW | 1U << ST_SCTP_ESTABLISHED | 1U << ST_SCTP_ESTABLISHED_NEW)
+
+static __always_inline __u32 conn_state(__u32 meta)
+{
+	return meta >> STATE_SHIFT & STATE_MASK;
+}
+
+static __always_inline __u32 state_is_active(__u32 state)
+{
+	return ACTIVE_STATES >> (state & STATE_MASK) & 1;
+}
+
+/* The timeout of a state: the service's own if it has one, else the plane's. */
+__noinline int conn_custom_timeout(__u32 index, __u32 state)
+{
+	struct real *real = TABLE_AT(reals, index);
+	__u32 default_timeout = config.timeout[state & STATE_MASK], custom = 0;
+	struct service *service;
+
+	if (!real)
+		return default_timeout;
+	index = real->service_idx;
+	service = TABLE_AT(services, index);
+	if (!service || !(service->flags & SERVICE_CUSTOM_TIMEOUTS))
+		return default_timeout;
+	if (state == ST_ESTABLISHED || state == ST_ESTABLISHED_NEW)
+		custom = service->timeout[0];
+	else if (state == ST_FIN_WAIT)
+		custom = service->timeout[1];
+	else if (state == ST_UDP || state == ST_UDP_NEW)
+		custom = service->timeout[2];
+	return custom ?: default_timeout;
+}
+
+/* The age is below zero when another processor has seen a packet since this one read the clock. */
+static __always_inline int conn_is_expired(__u32 meta, __u32 age)
+{
+	if ((__s32)age <= 0)
+		return 0;
+	if (config.features & FEATURE_CUSTOM_TIMEOUTS)
+		return age > (__u32)conn_custom_timeout(meta & REAL_MASK, conn_state(meta));
+	return age > config.timeout[conn_state(meta)];
+}
+
+static __always_inline int state_is_template(__u32 state)
+{
+	return (state & STATE_MASK & ~1U) == ST_TEMPLATE;
+}
+
+/* One connection more. Templates are none. */
+static __always_inline void load_add_conn(__u32 real_idx, __u32 state)
+{
+	if (!DRY_RUN && !state_is_template(state))
+		load_update(real_idx, state_is_active(state), 1 - state_is_active(state));
+}
+
+/* One connection less. */
+static __always_inline void load_remove_conn(__u32 real_idx, __u32 state)
+{
+	if (state_is_template(state))
+		return;
+	dry_run_set_deleted(real_idx, state_is_active(state));
+	if (!DRY_RUN)
+		load_update(real_idx, -state_is_active(state), state_is_active(state) - 1);
+}
+
+/* A connection that is active now, or no longer. */
+static __always_inline void load_change_activity(__u32 real_idx, __u32 state)
+{
+	int sign = 2 * state_is_active(state) - 1;
+
+	if (!DRY_RUN)
+		load_update(real_idx, sign, -sign);
+}
+
+#endif

@@ -1,0 +1,328 @@
+/* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
+/*
+ * fnat_icmp: ICMP errors about connections with full NAT.
+ *
+ * in:       what icmp.h or icmp6.h made of the error, and its verdict
+ * out:      the packet's bytes; how it is sent on
+ * maps:     those of icmp_flow and lport_assign (read), and of handshake_stats
+ * verdicts: those of icmp
+ *
+ * To the server, NAT has done its part: here the client's end of the quoted packet becomes the local one. Back, the
+ * quoted packet went from a local port, which leads to the client; then it is an error of NAT. A server counts its
+ * sequence numbers in its own way, and heeds only errors about those that it has sent (RFC 5927).
+ */
+#ifndef SLUICE_FNAT_ICMP_H
+#define SLUICE_FNAT_ICMP_H
+
+#include "fnat.h"
+#include "../icmp/icmp6.h"
+#include "xlat_icmp.h"
+
+#define IPV4_MIN_MTU 68 /* RFC 791 */
+
+/* Less is the number in a quoted TCP header, whose checksum need not be there. icmp_check: ICMP's. */
+static __always_inline void fnat_icmp_adjust_quoted_seq(__u16 *ports, void *end, __u16 *icmp_check,
+							__u32 seq_delta)
+{
+	__u16 *check = ports + 8;
+	__u32 csum_diff = tcp_add_to_field((__u32 *)(ports + 2), -seq_delta, 0);
+
+	*icmp_check = csum_apply_diff(*icmp_check, csum_diff);
+	if ((void *)(check + 1) <= end)
+		csum_set_word(check, csum_apply_diff(*check, ~csum_diff), icmp_check);
+}
+
+/* The client's packets leave room for the header that tells the server of it, but need not be below `min_mtu`. */
+static __always_inline void fnat_icmp_reduce_mtu(struct icmp_header *icmp, struct local_port *lport,
+						 __u32 min_mtu)
+{
+	struct fnat_source *source = TABLE_AT(sources, lport->real_idx);
+	__u32 mtu = bpf_ntohl(icmp->rest), header_reserve = client_addr_reserve(lport);
+
+	if (!source || !header_reserve || mtu < min_mtu)
+		return;
+	if (mtu - header_reserve < min_mtu && min_mtu == IPV6_MIN_MTU)
+		WRITE_ONCE(source->low_mtu, 1); /* see client_addr_frag_mtu() */
+	mtu = bpf_htonl(mtu - min_mtu < header_reserve ? min_mtu : mtu - header_reserve);
+	icmp->checksum = csum_replace4(icmp->checksum, icmp->rest, mtu);
+	icmp->rest = mtu;
+}
+
+/* The local port of the connection that the error to this server is about; 0: it has no full NAT. */
+__noinline int fnat_icmp_find_lport(struct icmp_route *out)
+{
+	struct fnat_request *fnat = fnat_request_scratch();
+	struct icmp_flow *iflow = icmp_flow_scratch();
+	struct conn_lport conn_lport;
+	struct service *service;
+	struct conn_ref ref = {};
+	struct real *real;
+	__u32 index;
+
+	if (!out || !fnat || !iflow || out->to_client)
+		return 0;
+	index = out->real_idx;
+	real = TABLE_AT(reals, index);
+	if (!real || !(real->flags & REAL_FNAT))
+		return 0;
+	fnat->real_idx = index;
+	index = real->service_idx;
+	service = TABLE_AT(services, index);
+	if (!service)
+		return 0;
+	flow_init(&fnat->flow, iflow->family, &iflow->client, iflow->client_port, index,
+		  iflow->now);
+	fnat->protocol = iflow->endpoint.protocol;
+	fnat->server_port = nat_server_port(service, real, iflow->endpoint.port);
+	if (!conn_find_ref(&fnat->flow, &ref))
+		return 0;
+	conn_lport = conn_lport_read(ref.conn_lport);
+	if (conn_lport.owner_tag != ref.owner_tag || !lport_matches_request(fnat, &conn_lport))
+		return 0;
+	fnat->addr_flags = conn_lport.addr_flags;
+	fnat->port = conn_lport.port;
+	return 1;
+}
+
+/* Whose local port did the quoted packet come from? The client is in nat_lookup_scratch(); 0: nobody's. */
+__noinline int fnat_icmp_find_client(struct icmp_route *out)
+{
+	struct fnat_request *fnat = fnat_request_scratch();
+	struct icmp_flow *iflow = icmp_flow_scratch();
+	struct nat_lookup *nat = nat_lookup_scratch();
+	struct address *local;
+	struct local_port *lport;
+	struct real *real;
+	__u32 real_idx;
+	__u64 key;
+
+	if (!out || !fnat || !iflow || !nat)
+		return 0;
+	key = endpoint_key4(addr_key32(&iflow->client, iflow->family), iflow->client_port,
+			    iflow->endpoint.protocol);
+	fnat->lport_slot =
+		lport_base_slot(key, addr_key32(&iflow->endpoint.address, iflow->family)) +
+		bpf_ntohs(iflow->endpoint.port);
+	lport = TABLE_AT(local_ports, fnat->lport_slot);
+	if (!lport)
+		return 0;
+	key = READ_ONCE(lport->key);
+	lport = ADDR_DEP(lport, key);
+	real_idx = lport->real_idx;
+	real = TABLE_AT(reals, real_idx);
+	local = TABLE_AT(local_addresses, lport->addr_idx);
+	if (!key || key & KEY_LOCK || lport->port != iflow->endpoint.port || !real || !local ||
+	    !(real->flags & REAL_FNAT) || !addr_equal(&real->address, &iflow->client) ||
+	    !addr_equal(local, &iflow->endpoint.address))
+		return 0;
+	__builtin_memset(nat, 0, sizeof(*nat));
+	nat->key.client = lport->client;
+	nat->key.client_port = key >> 32;
+	nat->key.server_port = iflow->client_port;
+	nat->key.protocol = iflow->endpoint.protocol;
+	if (!lport_recheck_key(lport, key) || !nat_find_vip(real_idx))
+		return 0;
+	out->real_idx = real_idx;
+	out->to_client = 1;
+	return 1;
+}
+
+/* Has another machine than the server, which is on the link, sent the frame? Routers may answer from any MAC. */
+static __always_inline int fnat_icmp_is_from_other_host(struct ethhdr *eth, struct real *real)
+{
+	__u8 flags = real->flags, *mac = real_hop_by_flags(real, flags)->dst;
+
+	return addr_equal(flags & REAL_SECOND_HOP ? &real->gateway[1] : &real->gateway[0],
+			  &real->address) &&
+	       (load_u32(eth->h_source) != load_u32(mac) ||
+		*(__u16 *)(eth->h_source + 4) != *(__u16 *)(mac + 4));
+}
+
+/*
+ * Tells Java of a refused datagram that came from the address of our checks. Hosts limit their errors to each address,
+ * so a check may get none (docs/development/full-nat.md#refused-datagrams).
+ */
+__noinline int fnat_icmp_report_refusal(CTX_TYPE *ctx, __u32 l3, __u32 real_idx)
+{
+	struct ethhdr *eth = (void *)CTX_FIELD(ctx, data);
+	struct icmp_flow *iflow = icmp_flow_scratch();
+	struct tunnel *tunnel = TABLE_AT(tunnels, real_idx);
+	struct handshake_stats *stats = TABLE_AT(streaks, real_idx);
+	struct real *real = TABLE_AT(reals, real_idx);
+
+	if (!iflow || !tunnel || !stats || !real ||
+	    (void *)(eth + 1) > (void *)CTX_FIELD(ctx, data_end))
+		return 0;
+	if (iflow->endpoint.protocol == IPPROTO_UDP &&
+	    addr_equal(&tunnel->source, &iflow->endpoint.address) &&
+	    !fnat_icmp_is_from_other_host(eth, real) && icmp_is_unreachable(ctx, l3, iflow->family))
+		handshake_stats_signal(stats, SIGNAL_REFUSED_DATAGRAM, real_idx, iflow->now);
+	return 0;
+}
+
+/* The rest of an error to a server. */
+__noinline int fnat_icmp4_to_server(CTX_TYPE *ctx, struct icmp_route *out)
+{
+	struct fnat_request *fnat = fnat_request_scratch();
+	struct local_port *lport = fnat ? TABLE_AT(local_ports, fnat->lport_slot) : NULL;
+	struct address *local = lport ? lport_source_address(lport) : NULL;
+	struct icmp4_error err = {};
+
+	if (!out || !local || !lport || icmp4_load_error(ctx, &err, out->l3) != VERDICT_CONTINUE)
+		return 0;
+	if (err.ip->saddr == err.quoted->daddr) {
+		err.ip->check = csum_replace4(err.ip->check, err.ip->saddr, local->word[0]);
+		err.ip->saddr = local->word[0];
+	}
+	icmp4_nat_quoted(&err, &err.quoted->daddr, &err.ports[1], local->word[0],
+			 lport_source_port(lport));
+	if (err.quoted->protocol == IPPROTO_TCP && lport->reply_seq_delta)
+		fnat_icmp_adjust_quoted_seq(err.ports, err.data_end, &err.icmp->checksum,
+					    lport->reply_seq_delta);
+	return 1;
+}
+
+/* An error about a packet from a local port: to its client. */
+__noinline int fnat_icmp4_to_client(CTX_TYPE *ctx, struct icmp_route *out)
+{
+	struct fnat_request *fnat = fnat_request_scratch();
+	struct nat_lookup *nat = nat_lookup_scratch();
+	struct local_port *lport = fnat ? TABLE_AT(local_ports, fnat->lport_slot) : NULL;
+	struct icmp4_error err = {};
+	__u32 client;
+
+	if (!out || !nat || !lport || icmp4_load_error(ctx, &err, out->l3) != VERDICT_CONTINUE)
+		return VERDICT_BROKEN;
+	client = nat->key.client.word[0];
+	icmp4_nat_quoted(&err, &err.quoted->saddr, &err.ports[0], client, nat->key.client_port);
+	if (err.quoted->protocol == IPPROTO_TCP && lport->seq_delta)
+		fnat_icmp_adjust_quoted_seq(err.ports, err.data_end, &err.icmp->checksum,
+					    lport->seq_delta);
+	if (err.icmp->type == ICMP_DEST_UNREACH && err.icmp->code == 4)
+		fnat_icmp_reduce_mtu(err.icmp, lport, IPV4_MIN_MTU);
+	err.ip->check = csum_replace4(err.ip->check, err.ip->daddr, client);
+	err.ip->daddr = client;
+	err.real_idx = out->real_idx;
+	return icmp4_to_client(ctx, &err, out);
+}
+
+__noinline int fnat_icmp6_to_server(CTX_TYPE *ctx, struct icmp_route *out)
+{
+	struct fnat_request *fnat = fnat_request_scratch();
+	struct icmp_flow *iflow = icmp_flow_scratch();
+	struct local_port *lport = fnat ? TABLE_AT(local_ports, fnat->lport_slot) : NULL;
+	struct address *local = lport ? lport_source_address(lport) : NULL;
+	struct icmp6_error err;
+
+	if (!out || !iflow || !local || !lport ||
+	    icmp6_load_error(ctx, &err, out->l3, iflow->ports_offset) != VERDICT_CONTINUE)
+		return 0;
+	if (addr_equal(addr_from_in6(&err.ip->saddr), addr_from_in6(&err.quoted->daddr)))
+		icmp6_set_address(&err, &err.ip->saddr, local);
+	icmp6_nat_quoted(&err, iflow->endpoint.protocol, &err.quoted->daddr, &err.ports[1], local,
+			 lport_source_port(lport));
+	if (iflow->endpoint.protocol == IPPROTO_TCP && lport->reply_seq_delta)
+		fnat_icmp_adjust_quoted_seq(err.ports, err.data_end, &err.icmp->checksum,
+					    lport->reply_seq_delta);
+	return 1;
+}
+
+__noinline int fnat_icmp6_to_client(CTX_TYPE *ctx, struct icmp_route *out)
+{
+	struct fnat_request *fnat = fnat_request_scratch();
+	struct icmp_flow *iflow = icmp_flow_scratch();
+	struct nat_lookup *nat = nat_lookup_scratch();
+	struct local_port *lport = fnat ? TABLE_AT(local_ports, fnat->lport_slot) : NULL;
+	struct icmp6_error err;
+
+	if (!out || !iflow || !nat || !lport ||
+	    icmp6_load_error(ctx, &err, out->l3, iflow->ports_offset) != VERDICT_CONTINUE)
+		return VERDICT_BROKEN;
+	icmp6_nat_quoted(&err, iflow->endpoint.protocol, &err.quoted->saddr, &err.ports[0],
+			 &nat->key.client, nat->key.client_port);
+	if (iflow->endpoint.protocol == IPPROTO_TCP && lport->seq_delta)
+		fnat_icmp_adjust_quoted_seq(err.ports, err.data_end, &err.icmp->checksum,
+					    lport->seq_delta);
+	if (err.icmp->type == 2)
+		fnat_icmp_reduce_mtu(err.icmp, lport, IPV6_MIN_MTU);
+	icmp6_set_address(&err, &err.ip->daddr, &nat->key.client);
+	return icmp6_to_client(ctx, &err, iflow->endpoint.protocol, out);
+}
+
+/* Is this server of another family than its clients? */
+static __always_inline int xlat_is_needed(__u32 real_idx)
+{
+	struct real *real = TABLE_AT(reals, real_idx);
+
+	return real && real->family != svc_family(real_service_idx(real_idx));
+}
+
+/* The error to a server of the other family. */
+__noinline int fnat_icmp_xlat_to_server(CTX_TYPE *ctx, struct icmp_route *out)
+{
+	struct fnat_request *fnat = fnat_request_scratch();
+	struct xlat *xlat = xlat_scratch();
+	struct address *local = fnat ? TABLE_AT(local_addresses, fnat->addr_flags) : NULL;
+	struct local_port *lport = fnat ? TABLE_AT(local_ports, fnat->lport_slot) : NULL;
+
+	if (!out || !xlat || !local || !lport || !xlat_init_request(fnat, local))
+		return 0;
+	xlat->header_reserve = 0;
+	return (xlat->family == FAMILY_IPV6
+			? xlat_icmp_from_v4(ctx, out->l3, lport->reply_seq_delta)
+			: xlat_icmp_from_v6(ctx, out->l3, lport->reply_seq_delta)) &&
+	       ctx_replace_with_xlat_error(ctx, 0);
+}
+
+/* And to a client of the other family. */
+__noinline int fnat_icmp_xlat_to_client(CTX_TYPE *ctx, struct icmp_route *out)
+{
+	struct fnat_request *fnat = fnat_request_scratch();
+	struct xlat *xlat = xlat_scratch();
+	struct nat_lookup *nat = nat_lookup_scratch();
+	struct local_port *lport = fnat ? TABLE_AT(local_ports, fnat->lport_slot) : NULL;
+	__u32 verdict;
+
+	if (!out || !xlat || !nat || !lport)
+		return VERDICT_BROKEN;
+	xlat_init_reply(xlat, nat, svc_family(real_service_idx(out->real_idx)));
+	verdict = xlat_route_to_client(ctx, out->ingress, IPV6_MIN_MTU);
+	if (verdict != VERDICT_REPLY && verdict != VERDICT_NEIGHBOUR)
+		return verdict;
+	out->ifindex = xlat->ifindex;
+	xlat->header_reserve = client_addr_reserve(lport);
+	if (!(xlat->family == FAMILY_IPV6 ? xlat_icmp_from_v4(ctx, out->l3, lport->seq_delta)
+					  : xlat_icmp_from_v6(ctx, out->l3, lport->seq_delta)) ||
+	    !ctx_replace_with_xlat_error(ctx, 1))
+		return VERDICT_NO_ROUTE;
+	return verdict;
+}
+
+/* Completes what the stages of ICMP say of an error, where full NAT is in use. */
+static __always_inline __u32 fnat_icmp_handle(CTX_TYPE *ctx, struct icmp_route *out, __u32 verdict,
+					      __u32 family)
+{
+	if (verdict == VERDICT_FORWARDED || verdict == VERDICT_NEIGHBOUR) {
+		if (!fnat_icmp_find_lport(out))
+			return verdict;
+		if (xlat_is_needed(out->real_idx))
+			return fnat_icmp_xlat_to_server(ctx, out) ? verdict : VERDICT_NO_ROUTE;
+		if (!(family == FAMILY_IPV6 ? fnat_icmp6_to_server(ctx, out)
+					    : fnat_icmp4_to_server(ctx, out)))
+			return VERDICT_BROKEN;
+		return verdict;
+	}
+	/* Once more, as the look-up for NAT has changed places. */
+	if (verdict != VERDICT_ICMP ||
+	    (family == FAMILY_IPV6 ? icmp6_parse(ctx, out) : icmp4_parse(ctx, out)) !=
+		    VERDICT_CONTINUE ||
+	    !fnat_icmp_find_client(out))
+		return verdict;
+	fnat_icmp_report_refusal(ctx, out->l3, out->real_idx);
+	if (xlat_is_needed(out->real_idx))
+		return fnat_icmp_xlat_to_client(ctx, out);
+	return family == FAMILY_IPV6 ? fnat_icmp6_to_client(ctx, out)
+				     : fnat_icmp4_to_client(ctx, out);
+}
+
+#endif

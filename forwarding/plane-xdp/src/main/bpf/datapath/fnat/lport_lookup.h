@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
+/*
+ * lport_lookup: recognises a server's reply to a local port of full NAT.
+ *
+ * in:       source and destination of a packet
+ * out:      the port's record
+ * maps:     local_ports, local_addresses, reals (read)
+ * verdicts: none
+ */
+#ifndef SLUICE_LPORT_LOOKUP_H
+#define SLUICE_LPORT_LOOKUP_H
+
+#include "lport_alloc.h"
+#include "../packet/headers.h"
+
+/* Whose port is the packet's destination? */
+static __always_inline struct local_port *lport_lookup_reply(struct packet *pkt)
+{
+	struct address *local;
+	struct local_port *lport;
+	struct real *real;
+	__u32 from, to, real_idx;
+	__u64 key;
+
+	if (pkt_is_ipv6(pkt)) {
+		from = addr_hash(addr_from_in6(&pkt->ip6->saddr));
+		to = addr_hash(addr_from_in6(&pkt->ip6->daddr));
+	} else {
+		from = pkt->ip->saddr;
+		to = pkt->ip->daddr;
+	}
+	lport = TABLE_AT(local_ports,
+			 lport_base_slot(endpoint_key4(from, pkt->source_port, pkt->protocol), to) +
+				 bpf_ntohs(pkt->destination_port));
+	key = lport ? READ_ONCE(lport->key) : 0;
+	if (!key || key & KEY_LOCK)
+		return NULL;
+	lport = ADDR_DEP(lport, key);
+	if (lport->port != pkt->destination_port)
+		return NULL;
+	real_idx = lport->real_idx;
+	real = TABLE_AT(reals, real_idx);
+	local = TABLE_AT(local_addresses, lport->addr_idx);
+	if (!real || !local || !(real->flags & REAL_FNAT))
+		return NULL;
+	if (pkt_is_ipv6(pkt))
+		return addr_equal(&real->address, addr_from_in6(&pkt->ip6->saddr)) &&
+				       addr_equal(local, addr_from_in6(&pkt->ip6->daddr))
+			       ? lport
+			       : NULL;
+	return real->address.word[0] == from && local->word[0] == to ? lport : NULL;
+}
+
+/* Is the packet of parsed_headers_scratch() such a reply? Ports stay with their last owner, so a SYN is always a request. */
+static __always_inline int lport_is_reply(CTX_TYPE *ctx, __u32 family)
+{
+	void *data = (void *)CTX_FIELD(ctx, data), *end = (void *)CTX_FIELD(ctx, data_end);
+	struct parsed_headers *hdrs = parsed_headers_scratch();
+	struct packet pkt;
+
+	if (!hdrs || (hdrs->event == EV_SYN && !hdrs->is_syn_ack))
+		return 0;
+	pkt.family = family;
+	pkt.ip = data + (hdrs->l3 & 0x1f);
+	pkt.ip6 = (void *)pkt.ip;
+	if ((pkt_is_ipv6(&pkt) ? (void *)(pkt.ip6 + 1) : (void *)(pkt.ip + 1)) > end)
+		return 0;
+	pkt.protocol = hdrs->protocol;
+	pkt.source_port = hdrs->source_port;
+	pkt.destination_port = hdrs->destination_port;
+	return !!lport_lookup_reply(&pkt);
+}
+
+/* Functions of their own: the stack of the stages has no room for more. */
+__noinline int lport_is_reply4(CTX_TYPE *ctx)
+{
+	return lport_is_reply(ctx, FAMILY_IPV4);
+}
+
+__noinline int lport_is_reply6(CTX_TYPE *ctx)
+{
+	return lport_is_reply(ctx, FAMILY_IPV6);
+}
+
+#endif

@@ -1,0 +1,277 @@
+/* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
+/*
+ * icmp6: forwards ICMPv6 errors about the plane's connections: icmp.h for IPv6 (RFC 4443).
+ *
+ * in:       the hook's context; where the IPv6 header begins
+ * out:      the packet's bytes; how it is sent on
+ * maps:     those of icmp.h
+ * verdicts: those of icmp.h
+ *
+ * ICMPv6's checksum covers both addresses of its own packet (RFC 4443, 2.3), so it takes part in every
+ * change. Of a fragmented packet the first fragment's error counts, which routers send as well; a later one has
+ * no ports. It, and errors behind extension headers, are left to the stack.
+ */
+#ifndef SLUICE_ICMP6_H
+#define SLUICE_ICMP6_H
+
+#include "icmp.h"
+
+/* RFC 4443, 2.1: types below this are errors. */
+#define ICMP6_INFORMATIONAL 128
+
+struct icmp6_error {
+	void *data;
+	void *data_end;
+	struct ipv6hdr *ip;
+	struct icmp_header *icmp;
+	struct ipv6hdr *quoted;
+	__u16 *ports;
+	__u32 ports_offset; /* bytes from the IP header to the quoted ports */
+	__u32 ip_bytes;
+};
+
+/* Header and ICMP's before the quoted packet. */
+#define ICMP6_QUOTED_OFFSET (40 + 8)
+/* The quoted header and its extensions; a power of two. */
+#define QUOTED6_BYTES 128
+#define MAX_QUOTED_EXTENSIONS 4
+
+/* The layer above the quoted header: how many bytes behind it | protocol << 8. 0: there are no ports. */
+__noinline int icmp6_find_quoted_ports(CTX_TYPE *ctx, __u32 l3)
+{
+	void *end = (void *)(long)ctx->data_end;
+	struct ipv6hdr *quoted = (void *)(long)ctx->data + (l3 & 0x1f) + ICMP6_QUOTED_OFFSET;
+	__u32 offset = sizeof(*quoted), next;
+
+	if ((void *)(quoted + 1) > end)
+		return 0;
+	next = quoted->nexthdr;
+#pragma nounroll
+	for (int i = 0; i <= MAX_QUOTED_EXTENSIONS && offset < QUOTED6_BYTES; i++) {
+		__u8 *header = (void *)quoted + (offset & (QUOTED6_BYTES - 1));
+
+		if (proto_is_balanced(next))
+			return offset | next << 8;
+		if ((void *)(header + 8) > end)
+			return 0;
+		if (next == IP6_FRAGMENT && !(*(__u16 *)(header + 2) & bpf_htons(IP6_OFFSET_BITS)))
+			offset += 8;
+		else if (next == IP6_HOP_BY_HOP || next == IP6_ROUTING || next == IP6_DESTINATION)
+			offset += (header[1] + 1) * 8;
+		else
+			return 0;
+		next = header[0];
+	}
+	return 0;
+}
+
+/* Points at the headers; VERDICT_CONTINUE when it is an error. ports_offset: from the quoted header to its ports. */
+static __always_inline __u32 icmp6_load_error(CTX_TYPE *ctx, struct icmp6_error *err, __u32 l3,
+					      __u32 ports_offset)
+{
+	err->data = (void *)(long)ctx->data;
+	err->data_end = (void *)(long)ctx->data_end;
+	err->ip = err->data + (l3 & 0x1f);
+	ports_offset &= QUOTED6_BYTES - 1;
+	err->ports_offset = ICMP6_QUOTED_OFFSET + ports_offset;
+	if (err->data + sizeof(struct ethhdr) > err->data_end ||
+	    (void *)err->ip + ICMP6_QUOTED_OFFSET + sizeof(*err->quoted) > err->data_end)
+		return VERDICT_ICMP;
+	err->ip_bytes = sizeof(*err->ip) + bpf_ntohs(err->ip->payload_len);
+	err->icmp = (void *)(err->ip + 1);
+	err->quoted = (void *)err->icmp + ICMP_BYTES;
+	err->ports = (void *)err->quoted + ports_offset;
+	if ((void *)err->ports + ICMP_QUOTED_L4_BYTES > err->data_end)
+		return VERDICT_ICMP;
+	if (err->ip->nexthdr != IPPROTO_ICMPV6 || err->icmp->type >= ICMP6_INFORMATIONAL)
+		return VERDICT_ICMP;
+	if (err->ip_bytes < err->ports_offset + ICMP_QUOTED_L4_BYTES || err->quoted->version != 6)
+		return VERDICT_ICMP;
+	/* An error goes to the source of what it is about. */
+	if (!addr_equal(addr_from_in6(&err->quoted->saddr), addr_from_in6(&err->ip->daddr)))
+		return VERDICT_ICMP;
+	return VERDICT_CONTINUE;
+}
+
+/* Another address and port in the quoted packet; its checksum, and ICMP's, know of it. */
+static __always_inline void icmp6_nat_quoted(struct icmp6_error *err, __u8 protocol,
+					     struct in6_addr *field, __u16 *port,
+					     const struct address *address, __u16 new_port)
+{
+	__u64 csum_diff = csum_address_diff(addr_from_in6(field), address);
+	__u32 udp = protocol == IPPROTO_UDP;
+	__u32 check_offset = udp ? 6 : 16;
+	__u16 *check = (void *)err->ports + check_offset;
+	__u16 sum;
+
+	if (protocol != IPPROTO_SCTP && err->ports_offset + check_offset + 2 <= err->ip_bytes &&
+	    (void *)(check + 1) <= err->data_end && *check) {
+		sum = csum_apply_diff(*check, csum_diff + (__u16) ~*port + new_port);
+		csum_set_word(check, udp && sum == 0 ? 0xffff : sum, &err->icmp->checksum);
+	}
+	csum_set_word(port, new_port, &err->icmp->checksum);
+	err->icmp->checksum = csum_apply_diff(err->icmp->checksum, csum_diff);
+	*addr_from_in6(field) = *address;
+}
+
+/* Replaces an address of the error's own packet, which ICMP's checksum covers. */
+static __always_inline void icmp6_set_address(struct icmp6_error *err, struct in6_addr *field,
+					      const struct address *address)
+{
+	__u64 csum_diff = csum_address_diff(addr_from_in6(field), address);
+
+	err->icmp->checksum = csum_apply_diff(err->icmp->checksum, csum_diff);
+	*addr_from_in6(field) = *address;
+}
+
+static __always_inline void icmp6_count(__u32 real_idx, struct icmp6_error *err, int to_client)
+{
+	if (to_client) {
+		stats_count_out(real_idx, err->ip_bytes);
+		stats_count_server_error(real_idx);
+	} else {
+		stats_count_in(real_idx, err->ip_bytes);
+	}
+}
+
+/* To the server. */
+static __always_inline __u32 icmp6_to_server(struct icmp6_error *err, __u8 protocol,
+					     struct real *real, struct icmp_route *out)
+{
+	struct service *service = TABLE_AT(services, real->service_idx);
+	struct next_hop *hop = real_hop(real);
+	__u32 flags = hop->flags, local;
+
+	if (!service)
+		return VERDICT_BROKEN;
+	icmp6_count(out->real_idx, err, 0);
+	local = flags & HOP_LOCAL;
+	if (!local && err->ip->hop_limit <= 1)
+		return VERDICT_TTL_EXPIRED;
+	if (!local && !hop->ifindex)
+		return VERDICT_UNRESOLVED;
+	if (flags & HOP_IPSEC && ipsec_may_apply_to_request(real, FAMILY_IPV6, &err->ip->saddr)) {
+		if (real->method != METHOD_NAT)
+			return VERDICT_IPSEC;
+		local = 1;
+	}
+	if (flags & HOP_LOCAL ? real_local_needs_dnat(service, real, err->ports[0])
+			      : real->method == METHOD_NAT) {
+		icmp6_nat_quoted(err, protocol, &err->quoted->saddr, &err->ports[0], &real->address,
+				 nat_server_port(service, real, err->ports[0]));
+		icmp6_set_address(err, &err->ip->daddr, &real->address);
+	}
+	if (local)
+		return VERDICT_LOCAL;
+	err->ip->hop_limit--;
+	out->tunnel = real->method == METHOD_TUN;
+	out->ifindex = hop->ifindex;
+	if (!(flags & HOP_RESOLVED))
+		return VERDICT_NEIGHBOUR;
+	eth_write_macs(err->data, hop);
+	return VERDICT_FORWARDED;
+}
+
+/* To the client, by the routing table. */
+static __always_inline __u32 icmp6_to_client(CTX_TYPE *ctx, struct icmp6_error *err, __u8 protocol,
+					     struct icmp_route *out)
+{
+	struct nat_lookup *nat = nat_lookup_scratch();
+	struct bpf_fib_lookup *fib = fib_scratch();
+	struct ethhdr *eth = err->data;
+	int ret;
+
+	if (!nat || !fib)
+		return VERDICT_BROKEN;
+	if (err->ip->hop_limit <= 1)
+		return VERDICT_TTL_EXPIRED;
+	fib->family = FAMILY_IPV6;
+	fib->l4_protocol = IPPROTO_ICMPV6;
+	__builtin_memcpy(fib->ipv6_src, &nat->vip.address, sizeof(fib->ipv6_src));
+	__builtin_memcpy(fib->ipv6_dst, &err->ip->daddr, sizeof(fib->ipv6_dst));
+	fib->ifindex = out->ingress;
+	ret = fib_lookup_next_hop(ctx, fib);
+	if (ret != BPF_FIB_LKUP_RET_SUCCESS && ret != BPF_FIB_LKUP_RET_NO_NEIGH)
+		return VERDICT_NO_ROUTE;
+	if (ipsec_may_apply(&err->ip->daddr, FAMILY_IPV6, IPSEC_TO))
+		return VERDICT_IPSEC;
+	icmp6_count(out->real_idx, err, 1);
+	icmp6_nat_quoted(err, protocol, &err->quoted->daddr, &err->ports[1], &nat->vip.address,
+			 nat->vip.port);
+	icmp6_set_address(err, &err->ip->saddr, &nat->vip.address);
+	err->ip->hop_limit--;
+	out->ifindex = fib->ifindex;
+	if (ret == BPF_FIB_LKUP_RET_NO_NEIGH)
+		return VERDICT_NEIGHBOUR;
+	__builtin_memcpy(eth->h_dest, fib->dmac, 6);
+	__builtin_memcpy(eth->h_source, fib->smac, 6);
+	return VERDICT_REPLY;
+}
+
+/* Reads the quoted packet. Two functions, to keep the stack small. */
+__noinline int icmp6_parse(CTX_TYPE *ctx, struct icmp_route *out)
+{
+	struct icmp_flow *iflow = icmp_flow_scratch();
+	struct icmp6_error err;
+	__u32 verdict, ports_offset;
+
+	if (!out || !iflow)
+		return VERDICT_BROKEN;
+	ctx_pull(ctx, 22 + ICMP6_QUOTED_OFFSET + QUOTED6_BYTES + 18);
+	ports_offset = icmp6_find_quoted_ports(ctx, out->l3);
+	if (!ports_offset)
+		return VERDICT_ICMP;
+	verdict = icmp6_load_error(ctx, &err, out->l3, ports_offset);
+	if (verdict != VERDICT_CONTINUE)
+		return verdict;
+	*iflow = (struct icmp_flow){
+		.endpoint =
+			{
+				.address = *addr_from_in6(&err.quoted->saddr),
+				.port = err.ports[0],
+				.protocol = ports_offset >> 8,
+			},
+		.client = *addr_from_in6(&err.quoted->daddr),
+		.client_port = err.ports[1],
+		.family = FAMILY_IPV6,
+		.has_states = proto_has_states(ports_offset >> 8),
+		.now = clock_now(),
+		.ports_offset = ports_offset,
+	};
+	return VERDICT_CONTINUE;
+}
+
+/* Translates the error and finds its route. */
+__noinline int icmp6_forward(CTX_TYPE *ctx, struct icmp_route *out)
+{
+	struct icmp_flow *iflow = icmp_flow_scratch();
+	struct icmp6_error err;
+	struct real *real;
+	__u32 verdict, real_idx;
+
+	if (!out || !iflow)
+		return VERDICT_BROKEN;
+	verdict = icmp6_load_error(ctx, &err, out->l3, iflow->ports_offset);
+	if (verdict != VERDICT_CONTINUE)
+		return verdict;
+	real_idx = out->real_idx;
+	real = TABLE_AT(reals, real_idx);
+	if (!real)
+		return VERDICT_BROKEN;
+	if (real->flags & REAL_REMOVED)
+		return VERDICT_REMOVED;
+	return out->to_client ? icmp6_to_client(ctx, &err, iflow->endpoint.protocol, out)
+			      : icmp6_to_server(&err, iflow->endpoint.protocol, real, out);
+}
+
+/* The verdict of an ICMPv6 packet. */
+static __always_inline __u32 icmp6_handle(CTX_TYPE *ctx, struct icmp_route *out)
+{
+	__u32 verdict = icmp6_parse(ctx, out);
+
+	if (verdict == VERDICT_CONTINUE)
+		verdict = icmp_flow_lookup(out);
+	return verdict == VERDICT_CONTINUE ? icmp6_forward(ctx, out) : verdict;
+}
+
+#endif

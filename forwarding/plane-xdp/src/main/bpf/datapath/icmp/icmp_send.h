@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
+/*
+ * icmp_send: ICMP errors that the plane sends from the virtual address, where IPVS sends them: time
+ * exceeded, fragmentation needed or packet too big, port unreachable.
+ *
+ * in:       a verdict, the packet as it came (of too_big and unsolicited: with the TTL decremented),
+ * and a
+ *           detail: the MTU; for unsolicited the server's number; for icmp the error, type | code << 8
+ * out:      the error in the packet's place
+ * maps:     none but the budget below
+ * verdicts: none; the packet's own verdict is counted
+ *
+ * The kernel's stack cannot send them, as to it the packet is addressed to this machine. The error leaves
+ * by the device that the packet came in by. At most MAX_ICMP_ERRORS_PER_SECOND are sent, as by the kernel.
+ */
+#ifndef SLUICE_ICMP_SEND_H
+#define SLUICE_ICMP_SEND_H
+
+#include "../../include/packet.h"
+#include "../../include/maps.h"
+#include "../packet/ipsec.h"
+#include "../packet/parse.h"
+#include "../packet/encap.h"
+
+#define MAX_ICMP_ERRORS_PER_SECOND 1000
+
+/* RFC 1812, 4.3.2.3; RFC 4443, 2.4 (c): the error is no longer than this. */
+#define MAX_ICMP4_ERROR_LEN 576
+#define MAX_ICMP6_ERROR_LEN 1280
+#define ICMP4_HEADERS_LEN (20 + 8)
+#define ICMP6_HEADERS_LEN (40 + 8)
+
+/* Programs that are loaded together share one. Two processors may both send the last one. */
+struct icmp_budget {
+	__u64 second;
+	__u64 sent;
+};
+volatile struct icmp_budget budget SEC(".data.budget");
+
+struct icmp_error_spec {
+	__u8 mac[12]; /* as the frame goes back */
+	struct address from;
+	struct address to;
+	__u32 type;   /* and code << 8, as in the packet */
+	__u32 value;  /* the second word */
+	__u32 quoted_len; /* bytes */
+	__u32 header_len; /* bytes */
+	__u8 tos;
+	__u8 ipv6;
+};
+
+/* Does the sender get an ICMP error? */
+static __always_inline int icmp_verdict_needs_error(__u32 verdict, __u32 detail)
+{
+	if (verdict == VERDICT_TOO_BIG)
+		return detail;
+	return verdict == VERDICT_TTL_EXPIRED || verdict == VERDICT_NO_SERVER ||
+	       (verdict == VERDICT_UNSOLICITED && config.knobs & KNOB_NAT_ICMP_SEND);
+}
+
+static __always_inline int icmp_ratelimit_admit(void)
+{
+	__u64 second = bpf_ktime_get_ns() >> 30;
+
+	if (READ_ONCE(budget.second) != second) {
+		WRITE_ONCE(budget.second, second);
+		WRITE_ONCE(budget.sent, 0);
+	}
+	if (READ_ONCE(budget.sent) >= MAX_ICMP_ERRORS_PER_SECOND)
+		return 0;
+	WRITE_ONCE(budget.sent, READ_ONCE(budget.sent) + 1);
+	return 1;
+}
+
+static __always_inline void icmp_set_error_type(struct icmp_error_spec *spec, __u32 verdict,
+						__u32 detail)
+{
+	spec->value = 0;
+	if (verdict == VERDICT_TTL_EXPIRED) {
+		spec->type = spec->ipv6 ? 3 : 11;
+	} else if (verdict == VERDICT_TOO_BIG) {
+		spec->type = spec->ipv6 ? 2 : 3 | 4 << 8;
+		spec->value = bpf_htonl(detail);
+	} else if (verdict == VERDICT_ICMP) {
+		spec->type = detail;
+	} else {
+		spec->type = spec->ipv6 ? 1 | 4 << 8 : 3 | 3 << 8;
+	}
+}
+
+/* Errors go to unicast addresses only, and in clear. */
+static __always_inline int icmp_may_send_to(struct icmp_error_spec *spec)
+{
+	__u32 first = bpf_ntohl(spec->to.word[0]) >> 24;
+
+	if (ipsec_may_apply(&spec->to, spec->ipv6 ? FAMILY_IPV6 : FAMILY_IPV4, IPSEC_TO))
+		return 0;
+	if (spec->ipv6)
+		return first != 0xff &&
+		       (spec->to.word[0] | spec->to.word[1] | spec->to.word[2] | spec->to.word[3]);
+	return first != 0 && first != 127 && first < 224;
+}
+
+/* Sends the error from the director's own address, as this server sees it. */
+static __always_inline void icmp_use_local_source(struct icmp_error_spec *spec, __u32 real_idx)
+{
+	struct tunnel *tunnel = TABLE_AT(tunnels, real_idx);
+
+	if (tunnel)
+		spec->from = tunnel->source;
+}
+
+/* Reads from the packet what the error needs; 0: no error is sent about it. */
+static __always_inline int icmp_prepare_error(struct icmp_error_spec *spec, void *data, void *end,
+					      __u32 verdict, __u32 detail)
+{
+	struct iphdr *ip = data + 14;
+	struct ipv6hdr *ip6 = data + 14;
+	__u32 bytes, max_len;
+
+	if (data + 14 + 20 > end)
+		return 0;
+	__builtin_memcpy(spec->mac, data + 6, 6);
+	__builtin_memcpy(spec->mac + 6, data, 6);
+	spec->ipv6 = ip->version == 6;
+	icmp_set_error_type(spec, verdict, detail);
+	if (spec->ipv6) {
+		if (data + 14 + 40 > end)
+			return 0;
+		__builtin_memcpy(&spec->from, &ip6->daddr, 16);
+		__builtin_memcpy(&spec->to, &ip6->saddr, 16);
+		spec->header_len = ICMP6_HEADERS_LEN;
+		bytes = 40 + bpf_ntohs(ip6->payload_len);
+		max_len = MAX_ICMP6_ERROR_LEN - ICMP6_HEADERS_LEN;
+	} else {
+		/* RFC 1812, 4.3.2.7 */
+		if (ip->frag_off & bpf_htons(IP_OFFSET_BITS))
+			return 0;
+		spec->from.word[0] = ip->daddr;
+		spec->to.word[0] = ip->saddr;
+		spec->tos = (ip->tos & 0x1e) | 0xc0;
+		spec->header_len = ICMP4_HEADERS_LEN;
+		bytes = bpf_ntohs(ip->tot_len);
+		max_len = MAX_ICMP4_ERROR_LEN - ICMP4_HEADERS_LEN;
+	}
+	if (verdict == VERDICT_UNSOLICITED) {
+		icmp_use_local_source(spec, detail);
+		if (spec->ipv6)
+			ip6->hop_limit--;
+		else
+			ipv4_decrement_ttl(ip);
+	}
+	spec->quoted_len = bytes < max_len ? bytes : max_len;
+	return icmp_may_send_to(spec);
+}
+
+/* Words of the ICMP message; the longest has 1240 bytes. */
+#define MAX_ICMP_WORDS ((MAX_ICMP6_ERROR_LEN - 40) / 4)
+
+static __always_inline __u64 csum_range(void *from, void *end)
+{
+	__u32 *word = from;
+	__u8 *rest;
+	__u64 sum = 0;
+
+	for (int i = 0; i < MAX_ICMP_WORDS; i++) {
+		if ((void *)(word + 1) > end)
+			break;
+		sum += *word++;
+	}
+	rest = (__u8 *)word;
+	if ((void *)(rest + 1) > end)
+		return sum;
+	sum += rest[0];
+	if ((void *)(rest + 2) > end)
+		return sum;
+	sum += (__u32)rest[1] << 8;
+	if ((void *)(rest + 3) > end)
+		return sum;
+	return sum + ((__u32)rest[2] << 16);
+}
+
+static __always_inline void icmp_write_ipv4_header(struct icmp_error_spec *spec, struct iphdr *ip)
+{
+	__u32 *word = (__u32 *)ip;
+	__u64 sum = 0;
+
+	ip->version = 4;
+	ip->ihl = 5;
+	ip->tos = spec->tos;
+	ip->tot_len = bpf_htons(spec->header_len + spec->quoted_len);
+	ip->id = bpf_get_prandom_u32();
+	ip->frag_off = 0;
+	ip->ttl = 64;
+	ip->protocol = IPPROTO_ICMP;
+	ip->check = 0;
+	ip->saddr = spec->from.word[0];
+	ip->daddr = spec->to.word[0];
+#pragma unroll
+	for (int i = 0; i < 5; i++)
+		sum += word[i];
+	ip->check = ~csum_fold(sum);
+}
+
+static __always_inline void icmp_write_ipv6_header(struct icmp_error_spec *spec, struct ipv6hdr *ip)
+{
+	*(__u32 *)ip = bpf_htonl(6U << 28);
+	ip->payload_len = bpf_htons(8 + spec->quoted_len);
+	ip->nexthdr = IPPROTO_ICMPV6;
+	ip->hop_limit = 64;
+	__builtin_memcpy(&ip->saddr, &spec->from, 16);
+	__builtin_memcpy(&ip->daddr, &spec->to, 16);
+}
+
+/*
+ * Writes the headers in front of the quoted packet; 0: the frame is too short, which only the
+ * verifier expects.
+ */
+static __always_inline int icmp_write_error(struct icmp_error_spec *spec, void *data, void *end)
+{
+	__u16 *type = data + 12;
+	__u32 *icmp = data + 14 + (spec->ipv6 ? 40 : 20);
+	__u64 sum;
+
+	if (data + 14 + ICMP4_HEADERS_LEN > end || (void *)(icmp + 2) > end)
+		return 0;
+	__builtin_memcpy(data, spec->mac, 12);
+	if (spec->ipv6) {
+		if (data + 14 + ICMP6_HEADERS_LEN > end)
+			return 0;
+		*type = bpf_htons(ETH_P_IPV6);
+		icmp_write_ipv6_header(spec, data + 14);
+		sum = csum_address(&spec->from) + csum_address(&spec->to) +
+		      bpf_htonl(8 + spec->quoted_len) + bpf_htonl(IPPROTO_ICMPV6);
+	} else {
+		*type = bpf_htons(ETH_P_IP);
+		icmp_write_ipv4_header(spec, data + 14);
+		sum = 0;
+	}
+	icmp[0] = spec->type;
+	icmp[1] = spec->value;
+	sum += csum_range(icmp, end);
+	icmp[0] = spec->type | (__u32)(__u16)~csum_fold(sum) << 16;
+	return 1;
+}
+
+#endif

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
+/*
+ * tunnel_error: an ICMP error from a router on the way to a tunnelled server, about the outer header.
+ * Only the client can send smaller packets, so the error is turned into one about the client's packet
+ * (docs/development/ipvs.md#icmp-errors).
+ *
+ * in:       the hook's context: an ICMP error to one of our own addresses
+ * out:      how many bytes precede the client's packet; the error for icmp_send.h
+ * maps:     service_table, conns, embryos, reals, tunnels (read)
+ * verdicts: none: 0 means that the error is not of that kind
+ *
+ * Anybody can send an error, so it counts only if the quoted client's packet belongs to a connection to
+ * the server at the quoted outer address. Only IPv4 in IPv4, as in IPVS.
+ */
+#ifndef SLUICE_TUNNEL_ERROR_H
+#define SLUICE_TUNNEL_ERROR_H
+
+#include "icmp_send.h"
+#include "icmp.h"
+
+/* IP without options, ICMP, and the quoted outer header. */
+#define TUNNEL_ERROR_SHIM_OFFSET (20 + 8 + 20)
+#define TUNNEL_ERROR_HEADERS (14 + TUNNEL_ERROR_SHIM_OFFSET + 12 + 60 + ICMP_QUOTED_L4_BYTES)
+
+struct tunnel_error {
+	__u32 strip_len;   /* bytes between the frame's header and the client's packet */
+	__u32 verdict; /* VERDICT_TOO_BIG, or VERDICT_ICMP: the error as it is */
+	__u32 detail;  /* the MTU for the client's packet; or type | code << 8 */
+};
+
+/* Bytes between the outer and the inner IP header; -1: not a tunnel's packet. */
+static __always_inline int tunnel_error_shim_len(__u32 *shim, __u8 protocol)
+{
+	if (protocol == IPPROTO_IPIP)
+		return 0;
+	if (protocol == PROTOCOL_GRE && shim[0] >> 16 == bpf_htons(ETH_P_IP))
+		return shim[0] & bpf_htons(0x8000) ? 8 : 4;
+	return protocol == IPPROTO_UDP && shim[2] == bpf_htonl(IPPROTO_IPIP << 16) ? 12 : -1;
+}
+
+/* Does the quoted client's packet belong to a connection to the server at this outer address? */
+static __always_inline int tunnel_error_matches_conn(struct iphdr *ip, __u16 *ports, __u32 address)
+{
+	struct icmp_flow *iflow = icmp_flow_scratch();
+	struct tunnel *tunnel;
+	struct real *real;
+	__u32 real_idx;
+
+	if (!iflow)
+		return 0;
+	icmp_flow_init4(iflow, ip->protocol, ip->saddr, ports[0], ip->daddr, ports[1]);
+	real_idx = icmp_flow_real_by_service(iflow);
+	real = TABLE_AT(reals, real_idx);
+	tunnel = TABLE_AT(tunnels, real_idx);
+	return real_idx && real && tunnel && real->method == METHOD_TUN && !tunnel->ipv6 &&
+	       tunnel->address.word[0] == address;
+}
+
+__noinline int tunnel_error_parse(CTX_TYPE *ctx, struct tunnel_error *err)
+{
+	struct icmp_header *icmp;
+	struct iphdr *ip, *outer, *inner;
+	void *data, *end, *ports;
+	__u32 mtu;
+	int shim;
+
+	if (!err)
+		return 0;
+	ctx_pull(ctx, TUNNEL_ERROR_HEADERS);
+	data = (void *)(long)ctx->data;
+	end = (void *)(long)ctx->data_end;
+	ip = data + sizeof(struct ethhdr);
+	icmp = (void *)(ip + 1);
+	outer = (void *)(icmp + 1);
+	if ((void *)(outer + 1) + 12 > end || ip->ihl != 5 || outer->ihl != 5)
+		return 0;
+	if (!icmp4_is_error(icmp->type) || outer->saddr != ip->daddr ||
+	    outer->frag_off & bpf_htons(0x1fff))
+		return 0;
+	shim = tunnel_error_shim_len((void *)(outer + 1), outer->protocol);
+	if (shim < 0)
+		return 0;
+	inner = (void *)(outer + 1) + shim;
+	if ((void *)(inner + 1) > end || inner->version != 4 || inner->ihl < 5)
+		return 0;
+	ports = (void *)inner + inner->ihl * 4;
+	if (ports + ICMP_QUOTED_L4_BYTES > end || !proto_is_balanced(inner->protocol) ||
+	    !tunnel_error_matches_conn(inner, ports, outer->daddr))
+		return 0;
+	err->strip_len = TUNNEL_ERROR_SHIM_OFFSET + shim;
+	err->verdict = VERDICT_ICMP;
+	err->detail = icmp->type | icmp->code << 8;
+	if (err->detail != (ICMP_DEST_UNREACH | 4 << 8))
+		return 1;
+	mtu = bpf_ntohl(icmp->rest) & 0xffff;
+	err->verdict = VERDICT_TOO_BIG;
+	err->detail = mtu - sizeof(*outer) - shim;
+	return mtu >= 68 + sizeof(*outer) + shim && inner->frag_off & bpf_htons(IP_DF);
+}
+
+/* Looks up the route of the new error; returns what bpf_fib_lookup says. */
+static __always_inline int tunnel_error_route(CTX_TYPE *ctx, struct bpf_fib_lookup *fib,
+					      __u32 ifindex)
+{
+	struct iphdr *ip = (void *)(long)ctx->data + sizeof(struct ethhdr);
+
+	if ((void *)(ip + 1) > (void *)(long)ctx->data_end)
+		return -1;
+	fib->family = FAMILY_IPV4;
+	fib->l4_protocol = IPPROTO_ICMP;
+	fib->ipv4_src = ip->saddr;
+	fib->ipv4_dst = ip->daddr;
+	fib->ifindex = ifindex;
+	return fib_lookup_next_hop(ctx, fib);
+}
+
+/* Writes both MACs of the route. */
+static __always_inline int fib_write_macs(CTX_TYPE *ctx, struct bpf_fib_lookup *fib)
+{
+	struct ethhdr *eth = (void *)(long)ctx->data;
+
+	if ((void *)(eth + 1) > (void *)(long)ctx->data_end)
+		return 0;
+	__builtin_memcpy(eth->h_dest, fib->dmac, 6);
+	__builtin_memcpy(eth->h_source, fib->smac, 6);
+	return 1;
+}
+
+#endif

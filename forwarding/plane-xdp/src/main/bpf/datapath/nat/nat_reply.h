@@ -1,0 +1,336 @@
+/* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
+/*
+ * nat_reply: recognises the replies of NAT servers.
+ *
+ * in:       source address and port, destination address and port
+ * out:      real, service, the virtual address and port; the entry's state and time
+ * maps:     nat_table, reals, loads, services, askers (read), conns, embryos, hints (read, write)
+ * verdicts: no_service: not a reply; unsolicited: the same, and the server gets an ICMP error; withheld; awaited
+ *
+ * Connections are found by client and service only. The server's address and port lead to the services it
+ * belongs to, and the reply is of the one in which this client has an entry with this server.
+ * nat_vip.h finds the virtual address, by what is in nat_lookup_scratch().
+ */
+#ifndef SLUICE_NAT_REPLY_H
+#define SLUICE_NAT_REPLY_H
+
+#include "../../include/hook.h"
+#include "nat_vip.h"
+#include "../conn/connection.h"
+#include "../packet/fragment.h"
+#include "../redispatch/redispatch_reply.h"
+
+/*
+ * With the SYN proxy, a client's SYN gets a cookie while its entry is in TIME_WAIT. A server's SYN-ACK then answers a
+ * SYN that passed before a peer reported the end. It must not reopen the entry: the client repeats its SYN, accepts
+ * the cookie, and would acknowledge a number that this server has never sent.
+ */
+static __always_inline int nat_is_superseded_synack(struct conn_request *req, __u32 meta,
+						    __u32 service_idx)
+{
+	return req->event == EV_SYN && conn_state(meta) == ST_TIME_WAIT &&
+	       synproxy_is_active(service_idx);
+}
+
+/* Does the client have an entry with this server, or await its answer? Sets the flow to the server's service. */
+__noinline int nat_match_reply(struct conn_request *req, __u32 real_idx, __u32 service_idx)
+{
+	struct conn *conn;
+	__u32 meta, now;
+
+	if (!req || !nat_find_vip(real_idx))
+		return 0;
+	flow_set_service(&req->flow, service_idx);
+	if (!DRY_RUN && req->reply_state && redispatch_match_reply(req, real_idx))
+		return 1;
+	now = req->flow.now;
+	conn = conn_find(TABLE_MAIN, &req->flow, &meta);
+	if (conn && (meta & REAL_MASK) == real_idx &&
+	    !conn_is_expired(meta, now - READ_ONCE(conn->last_seen))) {
+		if (conn_is_stale_closed(req, conn, meta) ||
+		    nat_is_superseded_synack(req, meta, service_idx))
+			return 0;
+		conn_update_state(conn, meta, req->event, now, proto_has_states(req->protocol),
+				  SIDE_SERVER);
+		return 1;
+	}
+	if (!proto_has_states(req->protocol))
+		return 0;
+	conn = conn_find(TABLE_EMBRYONIC, &req->flow, &meta);
+	if (!conn || (meta & REAL_MASK) != real_idx ||
+	    conn_is_expired(meta, now - READ_ONCE(conn->last_seen)))
+		return 0;
+	req->should_promote = state_is_new_established(
+		conn_next_state(conn, SIDE_SERVER, conn_state(meta), req->event));
+	if (!req->should_promote)
+		conn_update_state(conn, meta, req->event, now, 1, SIDE_SERVER);
+	return 1;
+}
+
+/* Looks at the next servers. The number of the one with the client, or 0; `cursor` moves on. */
+__noinline int nat_search_alias_batch(struct conn_request *req, __u32 *cursor)
+{
+	__u32 real_idx;
+
+	if (!req || !cursor)
+		return 0;
+	real_idx = *cursor;
+	for_each_alias_up_to(real_idx, ALIAS_BATCH_SIZE)
+		if (nat_match_reply(req, real_idx, real_service_idx(real_idx)))
+			return real_idx;
+	*cursor = real_idx;
+	return 0;
+}
+
+/* The client's server among those that the client's place remembers. */
+__noinline int nat_search_hints(struct conn_request *req, __u32 real_idx)
+{
+	if (!req)
+		return 0;
+#pragma nounroll
+	for (int i = 0; i < HINTS; i++) {
+		__u32 hint_idx = nat_hint_get(&req->flow, real_idx, i);
+
+		if (hint_idx && nat_match_reply(req, hint_idx, real_service_idx(hint_idx)))
+			return hint_idx;
+	}
+	return 0;
+}
+
+/* The server's number, or 0. real_idx: the first server with this address and port. */
+__noinline int nat_find_reply_real(struct conn_request *req, __u32 real_idx)
+{
+	int found;
+
+	if (!req)
+		return 0;
+	if (nat_next_alias(real_idx)) {
+		found = nat_search_hints(req, real_idx);
+		if (found)
+			return found;
+	}
+#pragma nounroll
+	for (int batch = 0; batch < MAX_ALIAS_BATCHES && real_idx; batch++) {
+		found = nat_search_alias_batch(req, &real_idx);
+		if (found) {
+			nat_hint_store(&req->flow, found);
+			return found;
+		}
+	}
+	return 0;
+}
+
+/*
+ * With SIP persistence a server's packet to a client may open a connection, as in IPVS (--pe sip). The
+ * server's number, or 0.
+ */
+__noinline int nat_open_outbound_conn(struct conn_request *req, __u32 real_idx)
+{
+	struct real *real = TABLE_AT(reals, real_idx);
+	struct service *service;
+	__u32 service_idx, meta;
+	struct conn_lock *lock;
+
+	/* With full NAT the packet's destination is no client. */
+	if (!req || !real || req->protocol != IPPROTO_UDP ||
+	    real->flags & (REAL_REMOVED | REAL_FNAT))
+		return 0;
+	service_idx = real->service_idx;
+	service = TABLE_AT(services, service_idx);
+	if (!service || !(service->flags & SERVICE_SIP) || !nat_find_vip(real_idx))
+		return 0;
+	flow_set_service(&req->flow, service_idx);
+	if (service->flags & SERVICE_ONE_PACKET)
+		return real_idx;
+	lock = conn_lock(&req->flow);
+	if (!lock)
+		return 0;
+	if (!conn_find(TABLE_MAIN, &req->flow, &meta))
+		conn_insert(&req->flow, real_idx, ST_UDP_NEW);
+	conn_unlock(lock);
+	return real_idx;
+}
+
+/* The packet's source as the key of a NAT server. */
+static __always_inline struct endpoint *nat_source_endpoint(struct packet *pkt)
+{
+	struct endpoint *ep = endpoint_scratch();
+
+	if (!ep)
+		return NULL;
+	*ep = (struct endpoint){
+		.port = pkt->source_port,
+		.protocol = pkt->protocol,
+		.is_server = 1,
+	};
+	if (pkt_is_ipv6(pkt))
+		ep->address = *addr_from_in6(&pkt->ip6->saddr);
+	else
+		ep->address.word[0] = pkt->ip->saddr;
+	return ep;
+}
+
+/*
+ * The number of a server of a wildcard service, or 0. Sets `first_idx` if there is any NAT server at this
+ * address.
+ */
+static __always_inline int nat_find_wildcard_reply(struct conn_request *req, __u32 *first_idx)
+{
+	struct endpoint *ep = endpoint_scratch();
+
+	if (!req || !ep || !first_idx)
+		return 0;
+#pragma nounroll
+	for (__u32 kind = SERVERS_MARKS; kind < SERVERS_KINDS; kind++) {
+		__u32 alias_idx = nat_first_real_of_kind(ep, req->flow.family, kind), real_idx;
+
+		if (!alias_idx)
+			continue;
+		*first_idx = alias_idx;
+		real_idx = nat_find_reply_real(req, alias_idx);
+		if (real_idx)
+			return real_idx;
+	}
+	return 0;
+}
+
+/* What the kernel's routing says of the packet. NOT_FWDED: it is for this machine, or has no route. */
+static __always_inline int route_query_kernel(struct packet *pkt)
+{
+	struct bpf_fib_lookup *fib = fib_scratch();
+
+	if (!fib)
+		return BPF_FIB_LKUP_RET_NOT_FWDED;
+	fib->family = pkt->family;
+	fib->l4_protocol = pkt->protocol;
+	fib->ifindex = pkt->ingress;
+	if (pkt_is_ipv6(pkt)) {
+		__builtin_memcpy(fib->ipv6_src, &pkt->ip6->saddr, sizeof(fib->ipv6_src));
+		__builtin_memcpy(fib->ipv6_dst, &pkt->ip6->daddr, sizeof(fib->ipv6_dst));
+	} else {
+		fib->ipv4_src = pkt->ip->saddr;
+		fib->ipv4_dst = pkt->ip->daddr;
+	}
+	return bpf_fib_lookup(pkt->ctx, fib, sizeof(*fib), 0);
+}
+
+/* Would the kernel send the packet on to another machine? */
+static __always_inline int route_is_transit(struct packet *pkt)
+{
+	int routing = route_query_kernel(pkt);
+
+	return routing != BPF_FIB_LKUP_RET_NOT_FWDED && routing != BPF_FIB_LKUP_RET_FWD_DISABLED;
+}
+
+/*
+ * May the packet belong to a connection that a peer has yet to send? What this machine sends itself never waits: if it
+ * is a server of many ports, that would hold back its health checks, and the sync that is awaited.
+ */
+static __always_inline int nat_may_be_peer_conn(struct packet *pkt)
+{
+	return !ctx_is_egress(pkt->ctx) && route_is_transit(pkt);
+}
+
+/* Does this NAT server's segment of an unknown connection wait for a record? */
+__noinline int nat_reply_awaits_sync(struct conn_request *req, __u32 real_idx)
+{
+	if (!req || req->protocol != IPPROTO_TCP || real_is_fnat(real_idx))
+		return 0;
+	return sync_reply_should_wait((req->flow.key & CLIENT_MASK) | KEY_LOCK, req->flow.now,
+				      req->event);
+}
+
+/* Does the server get an ICMP error about a packet of no connection? */
+static __always_inline int nat_is_unsolicited(__u32 event)
+{
+	return config.knobs & KNOB_NAT_ICMP_SEND && event != EV_RST && event != EV_ABORT &&
+	       event != EV_IPSEC;
+}
+
+/* Fills in the client's flow. */
+static __always_inline void nat_reply_init(struct packet *pkt, struct conn_request *req,
+					   struct nat_lookup *nat)
+{
+	__builtin_memset(nat, 0, sizeof(*nat));
+	if (pkt_is_ipv6(pkt))
+		nat->key.client = *addr_from_in6(&pkt->ip6->daddr);
+	else
+		nat->key.client.word[0] = pkt->ip->daddr;
+	nat->key.client_port = pkt->destination_port;
+	nat->key.server_port = pkt->source_port;
+	nat->key.protocol = pkt->protocol;
+	*req = (struct conn_request){
+		.event = pkt->event,
+		.protocol = pkt->protocol,
+		.side = SIDE_SERVER,
+	};
+	flow_init(&req->flow, pkt->family, &nat->key.client, pkt->destination_port, 0, clock_now());
+}
+
+/* Names service and server for the trace. */
+static __always_inline __u32 nat_withhold_reply(struct packet *pkt, struct conn_request *req,
+						__u32 real_idx)
+{
+	pkt->real_idx = real_idx;
+	pkt->service_idx = req->flow.service_idx;
+	return VERDICT_WITHHELD;
+}
+
+static __always_inline __u32 nat_handle_reply(struct packet *pkt)
+{
+	struct endpoint *ep = nat_source_endpoint(pkt);
+	struct conn_request *req = conn_request_scratch();
+	struct nat_lookup *nat = nat_lookup_scratch();
+	__u32 first_idx, real_idx;
+
+	if (!req || !ep || !nat)
+		return VERDICT_BROKEN;
+	first_idx = pkt_is_ipv6(pkt) ? endpoint_lookup6(ep)
+				     : nat_lookup_real(endpoint_key4(
+					       pkt->ip->saddr, pkt->source_port, pkt->protocol));
+	if (!first_idx && !(config.features & WILDCARD_FEATURES))
+		return VERDICT_NO_SERVICE;
+	nat_reply_init(pkt, req, nat);
+	if (!DRY_RUN && config.features & FEATURE_REDISPATCH)
+		redispatch_read_reply(pkt->ctx, req, NULL);
+	real_idx = first_idx ? nat_find_reply_real(req, first_idx) : 0;
+	if (!real_idx && config.features & WILDCARD_FEATURES)
+		real_idx = nat_find_wildcard_reply(req, &first_idx);
+	if (!first_idx)
+		return VERDICT_NO_SERVICE;
+	if (!DRY_RUN && req->reply_state == SYN_REPLY_MATCHED) {
+		if (redispatch_filter_reply(req, real_idx))
+			return nat_withhold_reply(pkt, req, real_idx);
+		if (!nat_match_reply(req, real_idx, req->flow.service_idx))
+			real_idx = 0;
+	}
+	if (real_idx && req->should_promote)
+		conn_promote(req);
+	if (!real_idx && config.features & FEATURE_SIP)
+		real_idx = nat_open_outbound_conn(req, first_idx);
+	if (!real_idx) {
+		/*
+		 * With full NAT its own programs decide. Another director's connections are awaited for seconds, so what
+		 * is for this machine passes then: answers to health checks.
+		 */
+		if (migrate_in_progress() && !real_is_fnat(first_idx) &&
+		    (config.knobs & KNOB_MIGRATING || nat_may_be_peer_conn(pkt)))
+			return VERDICT_CONTENDED;
+		if (sync_is_enabled() && nat_reply_awaits_sync(req, first_idx) &&
+		    nat_may_be_peer_conn(pkt))
+			return VERDICT_AWAITED;
+		pkt->nat_real_idx = first_idx;
+		return nat_is_unsolicited(pkt->event) ? VERDICT_UNSOLICITED : VERDICT_NO_SERVICE;
+	}
+	pkt->real_idx = real_idx;
+	pkt->real = TABLE_AT(reals, real_idx);
+	if (!pkt->real)
+		return VERDICT_BROKEN;
+	pkt->service_idx = pkt->real->service_idx;
+	pkt->new_address6 = &nat->vip.address;
+	pkt->new_address = nat->vip.address.word[0];
+	pkt->new_port = nat->vip.port;
+	return VERDICT_CONTINUE;
+}
+
+#endif

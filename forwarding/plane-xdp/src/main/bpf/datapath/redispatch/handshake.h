@@ -1,0 +1,270 @@
+/* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
+/*
+ * handshake: remembers a client's SYN and the servers that got it, where their answers pass here.
+ *
+ * in:       a flow of a service with SERVICE_REDISPATCH, its SYN
+ * out:      its record; the next server to try
+ * maps:     handshakes (read, write), services, pool, reals, loads (read)
+ * verdicts: none
+ *
+ *   any                 -> UNANSWERED  the SYN goes to a server
+ *   UNANSWERED          -> REFUSED     that server's refusal is withheld
+ *   UNANSWERED, REFUSED -> ANSWERED    the first SYN-ACK of any of its servers
+ *
+ * A record is changed under its flow's lock. A flow has two slots, and gets no record while other handshakes need
+ * both. It then leaves only a server that is paused or down.
+ */
+#ifndef SLUICE_HANDSHAKE_H
+#define SLUICE_HANDSHAKE_H
+
+#include "../../include/hook.h"
+#include "../fnat/lport_alloc.h"
+#include "../service/persist.h"
+
+/* So long after its last SYN a record keeps its slot. */
+#define HANDSHAKE_RETENTION SECONDS(4)
+
+static __always_inline struct handshake *handshake_slot(struct flow *flow, __u32 which)
+{
+	return TABLE_AT(handshakes, (flow->hash >> 40) ^ which);
+}
+
+/* Reads the flow's slots early, so that their cache misses overlap with those of its entry. */
+static __always_inline void handshake_prefetch(struct flow *flow)
+{
+	struct handshake *first = handshake_slot(flow, 0), *second = handshake_slot(flow, 1);
+
+	if (first && second)
+		(void)(READ_ONCE(first->key) + READ_ONCE(second->key));
+}
+
+static __always_inline struct handshake *handshake_find(struct flow *flow)
+{
+	struct handshake *hs = handshake_slot(flow, 0);
+
+	if (hs && READ_ONCE(hs->key) != flow->key)
+		hs = handshake_slot(flow, 1);
+	if (hs && READ_ONCE(hs->key) != flow->key)
+		hs = NULL;
+	OPTIMIZER_HIDE_VAR(hs); /* else callers compare the keys again, and the verifier sees no check for null */
+	return hs;
+}
+
+/* A record that has moved stays for the late answers of its other servers. */
+static __always_inline int handshake_try_claim(struct handshake *hs, struct flow *flow,
+					       enum handshake_kind kind)
+{
+	union handshake_progress old, new = { .syn_sent_at = flow->now,
+					      .state = HANDSHAKE_UNANSWERED,
+					      .kind = kind,
+					      .tried_count = 1 };
+
+	if (!hs)
+		return 0;
+	old.all = READ_ONCE(hs->progress.all);
+	if (old.tried_count > (old.state == HANDSHAKE_ANSWERED) &&
+	    flow->now - old.syn_sent_at + MAX_CLOCK_SKEW < HANDSHAKE_RETENTION &&
+	    READ_ONCE(hs->key) != flow->key)
+		return 0;
+	return __sync_val_compare_and_swap(&hs->progress.all, old.all, new.all) == old.all;
+}
+
+static __always_inline struct handshake *handshake_claim(struct flow *flow, __u32 real_idx,
+							 enum handshake_kind kind)
+{
+	struct handshake *hs = handshake_slot(flow, 0);
+
+	if (!handshake_try_claim(hs, flow, kind)) {
+		hs = handshake_slot(flow, 1);
+		if (!handshake_try_claim(hs, flow, kind))
+			return NULL;
+	}
+	hs->key = flow->key;
+	hs->real_idx[0] = real_idx;
+	hs->real_idx[1] = 0;
+	hs->real_idx[2] = 0;
+	hs->refused_mask = 0;
+	return hs;
+}
+
+/* Begins the record of the SYN at l4. */
+__noinline int handshake_store_syn(CTX_TYPE *ctx, struct flow *flow, __u32 real_idx, __u32 l4,
+				   __u32 kind)
+{
+	struct handshake *hs = flow && !DRY_RUN ? handshake_claim(flow, real_idx, kind) : NULL;
+	struct tcphdr *tcp = hs ? tcp_header_at(ctx, l4) : NULL;
+	void *end = (void *)CTX_FIELD(ctx, data_end);
+	__u32 *option = (__u32 *)(tcp + 1), words;
+
+	if (!tcp)
+		return 0;
+	hs->syn_seq = bpf_ntohl(tcp->seq);
+	hs->tcp_flag_word = 0;
+	words = tcp->doff - sizeof(*tcp) / 4;
+	if (words > OPTION_WORDS || (void *)tcp + tcp->doff * 4 > end)
+		return 1;
+#pragma unroll
+	for (int i = 0; i < OPTION_WORDS; i++)
+		if ((void *)(option + i + 1) <= end)
+			hs->option[i] = option[i];
+	hs->tcp_flag_word = tcp_flag_word(tcp);
+	return 1;
+}
+
+/* 1, 2 or 4 by the server's place in the record; 0: it has not been tried. */
+static __always_inline __u32 handshake_server_bit(const struct handshake *hs, __u32 real_idx)
+{
+	return hs->real_idx[0] == real_idx   ? 1
+	       : hs->real_idx[1] == real_idx ? 2
+	       : hs->real_idx[2] == real_idx ? 4
+					     : 0;
+}
+
+/* The SYN goes to this server now. */
+__noinline int handshake_add_attempt(struct handshake *hs, __u32 real_idx, __u32 now)
+{
+	if (!hs || DRY_RUN)
+		return 0;
+	if (!handshake_server_bit(hs, real_idx)) {
+		if (hs->real_idx[1])
+			hs->real_idx[2] = real_idx;
+		else
+			hs->real_idx[1] = real_idx;
+		hs->progress.tried_count = hs->real_idx[2] ? 3 : 2;
+	}
+	hs->progress.state = HANDSHAKE_UNANSWERED;
+	hs->progress.syn_sent_at = now;
+	return 0;
+}
+
+static __always_inline int real_is_down(const struct real *real)
+{
+	return real->flags & (REAL_REMOVED | REAL_LOST);
+}
+
+static __always_inline int real_is_paused_or_down(const struct real *real)
+{
+	return real_is_down(real) || real->paused;
+}
+
+static __always_inline int sched_is_hashing(__u32 policy)
+{
+	return (policy & POLICY_MASK) >= POLICY_SH && (policy & POLICY_MASK) <= POLICY_MH;
+}
+
+static __always_inline int sched_is_ranking(__u32 policy)
+{
+	return (policy & POLICY_MASK) == POLICY_OVF;
+}
+
+/* Does it matter which server a client gets? SchedulerKind.java has the same. */
+static __always_inline int sched_has_affinity(__u32 policy)
+{
+	return (policy & POLICY_MASK) >= POLICY_FO && (policy & POLICY_MASK) != POLICY_TWOS;
+}
+
+/* The higher the better; 0: the server takes no connection. */
+__noinline __u64 redispatch_score(__u32 real_idx, __u32 service_idx, __u32 policy)
+{
+	struct real *real = TABLE_AT(reals, real_idx);
+	struct sched_candidate cand;
+
+	if (!real || real->service_idx != service_idx || real_is_paused_or_down(real))
+		return 0;
+	sched_read_candidate(&cand, real_idx, 0, 1);
+	if (!cand.weight || ((policy & POLICY_MASK) == POLICY_OVF && cand.active > cand.weight))
+		return 0;
+	if (sched_is_ranking(policy))
+		return cand.weight;
+	return sched_is_hashing(policy) ? 1 : ((__u64)cand.weight << 24) / (cand.active + 1) + 1;
+}
+
+/* Looks at the ring's next servers; 0: the search is over. */
+__noinline int redispatch_search_line(struct conn_request *req, struct handshake *hs)
+{
+	struct redispatch_search *search;
+
+	if (!req || !hs)
+		return 0;
+	search = &req->search;
+#pragma nounroll
+	for (int i = 0; i < POOL_LINE && search->remaining; i++, search->remaining--) {
+		__u32 real_idx = sched_pool_at(search->base + search->cursor++ % search->count);
+		__u64 score =
+			handshake_server_bit(hs, real_idx)
+				? 0
+				: redispatch_score(real_idx, req->flow.service_idx, search->policy);
+
+		if (score > search->best_score) {
+			search->best_score = score;
+			search->best_idx = real_idx;
+		}
+	}
+	return search->remaining && (!search->best_idx || sched_is_ranking(search->policy));
+}
+
+#define REDISPATCH_MAX_LINES 64
+
+/*
+ * A server that has not been tried, or 0. Most schedulers would name the same one again, so their ring is searched:
+ * ovf gets the highest weight, hashes the same server for the same client, others the least loaded of a few.
+ */
+static __always_inline __u32 redispatch_find_untried(struct conn_request *req, struct handshake *hs)
+{
+	struct service *service = TABLE_AT(services, req->flow.service_idx);
+	struct redispatch_search *search = &req->search;
+	struct sched_ring *ring;
+
+	if (!service)
+		return 0;
+	ring = SERVICE_RING(service, READ_ONCE(service->active_ring) & 1);
+	*search = (struct redispatch_search){ .base = ring->base,
+					      .count = ring->period,
+					      .policy = ring->policy };
+	search->remaining = search->count;
+	if (search->policy == POLICY_SEQUENCE)
+		search->base += ring->preamble;
+	if (!sched_is_ranking(search->policy))
+		search->cursor = hash_mix64(sched_is_hashing(search->policy) &&
+							    !(search->policy & POLICY_PORT)
+						    ? flow_client_fold32(&req->flow)
+						    : req->flow.key) >>
+				 40;
+#pragma nounroll
+	for (int i = 0; i < REDISPATCH_MAX_LINES; i++)
+		if (!redispatch_search_line(req, hs))
+			break;
+	return search->best_idx;
+}
+
+/*
+ * Where the SYN goes next; 0: nowhere. When all have been tried it is the first that has not refused, which may be the
+ * present one: that may only have been slow.
+ */
+__noinline int redispatch_next_server(struct conn_request *req, struct handshake *hs)
+{
+	if (!req || !hs)
+		return 0;
+	if (hs->progress.tried_count < MAX_SERVERS_TRIED && redispatch_find_untried(req, hs))
+		return req->search.best_idx;
+	for (int i = 0; i < MAX_SERVERS_TRIED; i++)
+		if (!(hs->refused_mask >> i & 1) &&
+		    redispatch_score(hs->real_idx[i], req->flow.service_idx, POLICY_RR))
+			return hs->real_idx[i];
+	return 0;
+}
+
+/* Gives an entry, whose flow is locked, another server; 0: it has changed since it had this meta. */
+__noinline int conn_change_real(struct conn *conn, __u32 meta, __u32 real_idx, __u32 now)
+{
+	if (!conn ||
+	    __sync_val_compare_and_swap(&conn->meta, meta, (meta & ~REAL_MASK) | real_idx) != meta)
+		return 0;
+	WRITE_ONCE(conn->last_seen, now);
+	sync_flag_change(conn, 0);
+	load_remove_conn(meta & REAL_MASK, conn_state(meta));
+	load_add_conn(real_idx, conn_state(meta));
+	return 1;
+}
+
+#endif

@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
+/*
+ * schedule: chooses the real server of a new connection.
+ *
+ * in:       the flow, the destination's folded address
+ * out:      a real's number
+ * maps:     services (moves sched_ring.cursor), pool, reals, loads (read)
+ * verdicts: no_service (the service was removed), no_server, contended, denied, defended
+ *
+ * Java writes the candidates into one of the service's two rings, and switches `active_ring` to the other
+ * one when servers change. schedulers/ has the algorithms.
+ */
+#ifndef SLUICE_SCHEDULE_H
+#define SLUICE_SCHEDULE_H
+
+#include "../../schedulers/hash.h"
+#include "../../schedulers/least.h"
+#include "../../schedulers/lblc.h"
+#include "../../schedulers/sequence.h"
+#include "../../schedulers/round_robin.h"
+#include "../../schedulers/twos.h"
+#include "../conn/table.h"
+
+/* May this client open a connection? The longest of the service's prefixes that fits decides. */
+__noinline int acl_allows(struct service *service, struct flow *flow)
+{
+	struct access_key key = {};
+	__u32 *allowed;
+
+	if (!service || !flow)
+		return 0;
+	key.service_idx = flow->service_idx;
+	key.bits = 32 + 32;
+	key.address[0] = (__u32)flow->key;
+	if (flow->family == FAMILY_IPV6) {
+		key.bits = 32 + 128;
+		__builtin_memcpy(key.address, &flow->client, sizeof(key.address));
+	}
+	allowed = bpf_map_lookup_elem(&access, &key);
+	return allowed ? *allowed : !!(service->flags & SERVICE_DEFAULT_ALLOW);
+}
+
+/* The defence drop_packet: every drop_rate-th new connection, beginning with the first. */
+__noinline int defense_should_drop(__u32 rate)
+{
+	struct percpu_slot *pcpu = percpu_acquire_cursor(PERCPU_SLOT_DROP_PACKET, 0);
+	__s32 remaining;
+
+	if (percpu_is_busy(pcpu))
+		return pcpu->cursor++ % rate == 0;
+	remaining = __sync_fetch_and_add(&config.drop_counter, -1) - 1;
+	if (remaining > 0)
+		return 0;
+	WRITE_ONCE(config.drop_counter, rate);
+	return 1;
+}
+
+/* Fills in the ring and the client; 0: there is no server. */
+static __always_inline int sched_request_init(struct sched_request *sched, struct service *service,
+					      struct flow *flow, __u64 destination)
+{
+	struct sched_ring *ring;
+
+	sched->ring_idx = READ_ONCE(service->active_ring) & 1;
+	ring = SERVICE_RING(service, sched->ring_idx);
+	sched->base = ring->base;
+	sched->count = ring->period;
+	sched->policy = ring->policy;
+	sched->client = bpf_ntohl(flow_client_fold32(flow));
+	sched->client_port = bpf_ntohs((__u16)(flow->key >> 32));
+	sched->destination = bpf_ntohl((__u32)destination);
+	return sched->count;
+}
+
+/* A real's number, or -verdict. */
+static __always_inline int sched_dispatch(struct sched_ring *ring, struct sched_request *sched)
+{
+	switch (sched->policy & POLICY_MASK) {
+	case POLICY_SEQUENCE:
+		return sched_sequence(ring, sched);
+	case POLICY_RR:
+	case POLICY_WRR:
+		return sched_rr(sched);
+	case POLICY_LC:
+	case POLICY_WLC:
+	case POLICY_SED:
+	case POLICY_NQ:
+	case POLICY_FO:
+	case POLICY_OVF:
+		if (!percpu_is_single_cpu() || sched->count > POOL_LINE)
+			return sched_least(sched);
+		return sched->policy == POLICY_WLC ? sched_wlc_small(sched)
+						   : sched_least_small(sched);
+	case POLICY_TWOS:
+		return sched_twos(sched);
+	case POLICY_SH:
+	case POLICY_DH:
+	case POLICY_MH:
+		return sched_hash(sched);
+	case POLICY_LBLC:
+	case POLICY_LBLCR:
+		return sched_lblc(sched);
+	default:
+		return -VERDICT_BROKEN;
+	}
+}
+
+static __always_inline int sched_select_real(struct flow *flow, __u64 destination)
+{
+	__u32 service_idx = flow->service_idx;
+	struct service *service = TABLE_AT(services, service_idx);
+	struct sched_request *sched = sched_request_scratch();
+	struct real *real;
+	__u32 real_idx;
+	int result;
+
+	if (!service || !sched)
+		return -VERDICT_BROKEN;
+	if (service->flags & SERVICE_REMOVED)
+		return -VERDICT_NO_SERVICE;
+	sched->service_idx = service_idx;
+	sched->destination_hash = destination >> 32;
+	sched->now = flow->now;
+	sched->epoch = service->epoch;
+	sched->epoch_start = service->epoch_start;
+	if (!sched_request_init(sched, service, flow, destination))
+		return -VERDICT_NO_SERVER;
+	result = sched_dispatch(SERVICE_RING(service, sched->ring_idx), sched);
+	if (result < 0)
+		return result;
+	real_idx = result;
+	real = TABLE_AT(reals, real_idx);
+	/* A ring that Java exchanged twice while we read it may name a stranger: the client retries. */
+	if (!real || real->service_idx != service_idx)
+		return -VERDICT_CONTENDED;
+	return real_idx;
+}
+
+#endif

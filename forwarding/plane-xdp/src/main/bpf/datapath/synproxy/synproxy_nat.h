@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
+/*
+ * synproxy_nat: NAT behind a SYN proxy.
+ *
+ * in:       a flow and its server; a server's reply to its client
+ * out:      what the SYN proxy knows of the connection; what its server sees of the client
+ * maps:     those of nat_reply and lport_assign (read)
+ * verdicts: none
+ *
+ * The two ends of a proxied connection count differently, and full NAT has the place for that: the local port. So
+ * such a connection gets one, too, of an address that is in no packet (SynProxies.java), and takes the programs of
+ * full NAT, which leave its source as it is. Connections that began without a cookie have no port and are NAT's.
+ */
+#ifndef SLUICE_SYNPROXY_NAT_H
+#define SLUICE_SYNPROXY_NAT_H
+
+#include "../packet/headers.h"
+#include "../fnat/lport_assign.h"
+#include "../nat/nat_reply.h"
+
+/* The number of its address << 16 | the flow's port; 0: it has none. */
+__noinline int synproxy_nat_flow_lport(struct flow *flow)
+{
+	struct conn_lport conn_lport;
+	struct conn_ref ref = {};
+
+	if (!flow || !conn_find_ref(flow, &ref))
+		return 0;
+	conn_lport = conn_lport_read(ref.conn_lport);
+	return conn_lport.owner_tag == ref.owner_tag
+		       ? (conn_lport.addr_flags & (MAX_LOCAL_ADDRS - 1)) << 16 | conn_lport.port
+		       : 0;
+}
+
+/* Has the reply that nat_handle_reply() has just recognised a port? Its place is noted for synproxy_nat_saved_lport(). */
+__noinline int synproxy_nat_save_reply_lport(__u32 real_idx, __u32 server_port)
+{
+	struct conn_request *req = conn_request_scratch();
+	struct fnat_request *fnat = fnat_request_scratch();
+	__u32 port =
+		req && real_is_synproxy_nat(real_idx) ? synproxy_nat_flow_lport(&req->flow) : 0;
+
+	if (!fnat || !port)
+		return 0;
+	fnat->lport_slot = lport_slot(real_idx, port >> 16, server_port, IPPROTO_TCP, (__u16)port);
+	return 1;
+}
+
+/* Is the packet of parsed_headers_scratch() a reply to the client of the noted port, which is one of NAT? */
+__noinline int synproxy_nat_matches_saved_lport(CTX_TYPE *ctx, __u32 family)
+{
+	void *ip = (void *)(long)ctx->data, *end = (void *)(long)ctx->data_end;
+	struct fnat_request *fnat = fnat_request_scratch();
+	struct local_port *lport = fnat ? TABLE_AT(local_ports, fnat->lport_slot) : NULL;
+	__u64 key = lport ? READ_ONCE(lport->key) : 0;
+	struct parsed_headers *hdrs = parsed_headers_scratch();
+	struct ipv6hdr *ip6;
+	struct iphdr *ip4;
+	struct real *real;
+	__u32 real_idx;
+
+	if (!hdrs || !key || key & KEY_LOCK || hdrs->protocol != IPPROTO_TCP)
+		return 0;
+	lport = ADDR_DEP(lport, key);
+	real_idx = lport->real_idx;
+	real = TABLE_AT(reals, real_idx);
+	if (!real || !real_is_synproxy_nat(real_idx) ||
+	    (__u16)(key >> 32) != hdrs->destination_port || lport->server_port != hdrs->source_port)
+		return 0;
+	ip4 = ip + (hdrs->l3 & 0x1f);
+	ip6 = (void *)ip4;
+	if (family == FAMILY_IPV6)
+		return (void *)(ip6 + 1) <= end &&
+		       addr_equal(&real->address, addr_from_in6(&ip6->saddr)) &&
+		       addr_equal(&lport->client, addr_from_in6(&ip6->daddr));
+	return (void *)(ip4 + 1) <= end && real->address.word[0] == ip4->saddr &&
+	       lport->client.word[0] == ip4->daddr;
+}
+
+/* The port that an earlier program has noted, if this is its server's reply to its client. */
+static __always_inline struct local_port *synproxy_nat_saved_lport(struct packet *pkt)
+{
+	struct fnat_request *fnat = synproxy_nat_matches_saved_lport(pkt->ctx, pkt->family)
+					    ? fnat_request_scratch()
+					    : NULL;
+
+	return fnat ? TABLE_AT(local_ports, fnat->lport_slot) : NULL;
+}
+
+/* The address that the server sees the connection come from. */
+static __always_inline struct address *lport_source_address(struct local_port *lport)
+{
+	return real_is_synproxy_nat(lport->real_idx) ? &lport->client
+						     : TABLE_AT(local_addresses, lport->addr_idx);
+}
+
+/* And the port. */
+static __always_inline __u16 lport_source_port(struct local_port *lport)
+{
+	return real_is_synproxy_nat(lport->real_idx) ? READ_ONCE(lport->key) >> 32 : lport->port;
+}
+
+#endif

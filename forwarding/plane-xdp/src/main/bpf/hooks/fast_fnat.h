@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
+/*
+ * The fast path of full NAT, for both hooks: data of established connections. Other packets
+ * take the stages and hooks/…_full_nat.h.
+ */
+#ifndef SLUICE_FAST_FNAT_H
+#define SLUICE_FAST_FNAT_H
+
+#include "../datapath/fast/fast_reply.h"
+#include "../datapath/fast/fast_tcp_adjust.h"
+
+/* A constant: in a plane without these tables the verifier takes out what depends on it. */
+static __always_inline int fnat_has_tables(void)
+{
+	return LOAD_TIME_CONST(given_mask) >= 16;
+}
+
+/* Has this service servers with full NAT? Only a hint: without it their packets take a call more. */
+static __always_inline int fast_is_fnat_service(__u64 endpoint)
+{
+	struct service_bucket *bucket;
+
+	if (!fnat_has_tables())
+		return 0;
+	bucket = TABLE_AT(service_table, endpoint * SERVICE_HASH >> 48);
+	return bucket && READ_ONCE(bucket->way[0].fnat_hint) &&
+	       READ_ONCE(bucket->way[0].key) == endpoint;
+}
+
+/* Reads where the flow's port mostly is, so that the memory sends it together with the entry, and not after it. */
+static __always_inline void conn_lport_prefetch(const struct flow *flow)
+{
+	struct conn_lport *conn_lport =
+		conn_lport_at(TABLE_MAIN, conn_primary_set(TABLE_MAIN, flow->hash, 0), 0);
+
+	if (conn_lport)
+		(void)READ_ONCE(conn_lport->owner_tag);
+}
+
+/* The port at the same place as this entry of the main table. */
+static __always_inline struct conn_lport *conn_lport_of(struct conn *conn)
+{
+	struct conn_set *first = TABLE_AT_MASKED(conns, 0);
+	__u64 offset;
+
+	if (!first)
+		return NULL;
+	offset = (void *)conn - (void *)first;
+	OPTIMIZER_HIDE_VAR(offset); /* else clang subtracts pointers in 32 bits */
+	return conn_lport_at(TABLE_MAIN, offset / sizeof(struct conn_set),
+			     offset / sizeof(struct conn));
+}
+
+/* New addresses and ports on both ends; hops, MACs and the rest are done. tcp_csum_diff: by fast_adjust_tcp(). */
+static __always_inline void fast_fnat_rewrite(struct packet *pkt, const struct address *source,
+					      const struct address *destination, __u16 source_port,
+					      __u16 destination_port, __u32 tcp_csum_diff,
+					      int csum_complete)
+{
+	__u16 *ports = pkt->l4;
+	__u64 addr_csum_diff, port_csum_diff = (__u64)(__u16)~ports[0] + (__u16)~ports[1] +
+					       source_port + destination_port;
+
+	if (pkt_is_ipv6(pkt)) {
+		/* Else clang adds later, and keeps all words on the stack, of which Linux 6.1 has too little. */
+		addr_csum_diff = csum_address_diff(addr_from_in6(&pkt->ip6->saddr), source);
+		OPTIMIZER_HIDE_VAR(addr_csum_diff);
+		addr_csum_diff += csum_address_diff(addr_from_in6(&pkt->ip6->daddr), destination);
+		OPTIMIZER_HIDE_VAR(addr_csum_diff);
+		*addr_from_in6(&pkt->ip6->saddr) = *source;
+		*addr_from_in6(&pkt->ip6->daddr) = *destination;
+	} else {
+		addr_csum_diff = (__u64)(__u32)~pkt->ip->saddr + (__u32)~pkt->ip->daddr +
+				 source->word[0] + destination->word[0];
+		pkt->ip->check = csum_apply_diff(pkt->ip->check, addr_csum_diff);
+		pkt->ip->saddr = source->word[0];
+		pkt->ip->daddr = destination->word[0];
+	}
+	ports[0] = source_port;
+	ports[1] = destination_port;
+	ctx_fnat_update_csum(pkt, addr_csum_diff, port_csum_diff + tcp_csum_diff, csum_complete);
+}
+
+/* The port of a request with LPORT_SLOW_PATH, if its numbers only have to be shifted; else 0. */
+static __always_inline struct local_port *fast_fnat_lport_to_adjust(struct packet *pkt,
+								    struct real *real,
+								    struct address *local,
+								    __u16 port, __u64 key)
+{
+	__u64 server =
+		endpoint_key4(addr_key32(&real->address, pkt->family), real->port, IPPROTO_TCP);
+	struct local_port *lport =
+		TABLE_AT(local_ports,
+			 lport_base_slot(server, addr_key32(local, pkt->family)) + bpf_ntohs(port));
+
+	if (!lport || (READ_ONCE(lport->key) ^ key) & (CLIENT_MASK | KEY_LOCK))
+		return NULL;
+	lport = ADDR_DEP(lport, READ_ONCE(lport->key));
+	return lport->port == port && fast_can_adjust_tcp(pkt, lport) &&
+			       fast_can_adjust_request(pkt, lport)
+		       ? lport
+		       : NULL;
+}
+
+/* A client's packet to its server, or TO_SLOW_PATH. c and meta: the entry that was found for this flow. */
+static __always_inline int fast_fnat_request(CTX_TYPE *ctx, void *data, __u32 family,
+					     const struct flow *flow, struct conn *conn, __u32 meta)
+{
+	struct conn_lport *stored = conn_lport_of(conn), conn_lport;
+	__u64 real_idx = MASK_INDEX_reals(meta);
+	struct packet pkt = { .ctx = ctx, .gso_size = ctx_gso_size(ctx) };
+	struct real *real = TABLE_AT(reals, real_idx);
+	struct local_port *lport = NULL;
+	struct address *local;
+	struct next_hop *hop;
+	__u32 tcp_csum_diff;
+	int csum_complete;
+
+	if (!stored || !real)
+		return TO_SLOW_PATH;
+	conn_lport = conn_lport_read(stored);
+	if (config.features & NO_FAST_PATH ||
+	    real->flags & (REAL_REMOVED | REAL_BY_ROUTE | REAL_LOST))
+		return TO_SLOW_PATH;
+	fast_parse(&pkt, family, data);
+	hop = real_hop(real);
+	if (conn_lport.owner_tag != conn_lport_owner_tag(flow->hash, meta) ||
+	    !conn_lport.owner_tag || !real->port || real->family != family ||
+	    udp_has_no_checksum(&pkt) ||
+	    (READ_ONCE(conn->key) ^ flow->key) & (CLIENT_MASK | KEY_LOCK))
+		return TO_SLOW_PATH;
+	/* The client may send a TOA of its own at any time: datapath/client_addr/client_addr_options.h */
+	if (conn_lport.addr_flags & DELIVERY_BITS &&
+	    !tcp_has_common_options(pkt.l4, (void *)(long)ctx->data_end))
+		return TO_SLOW_PATH;
+	local = TABLE_AT(local_addresses, conn_lport.addr_flags);
+	if (!local)
+		return TO_SLOW_PATH;
+	if (unlikely(conn_lport.addr_flags & LPORT_SLOW_PATH)) {
+		lport = fast_fnat_lport_to_adjust(&pkt, real, local, conn_lport.port, flow->key);
+		if (!lport || lport->real_idx != real_idx)
+			return TO_SLOW_PATH;
+	}
+	if ((hop->flags & CTX_HOP_FLAGS) != HOP_RESOLVED ||
+	    !pkt_fits_mtu(&pkt, hop->flags >> HOP_MTU_SHIFT) ||
+	    !fast_refresh_conn(conn, meta, clock_now()) ||
+	    !stats_count_fast_packet(real_idx, pkt.ip_bytes))
+		return TO_SLOW_PATH;
+	csum_complete = ctx_csum_is_complete(&pkt);
+	tcp_csum_diff = lport ? fast_adjust_tcp(&pkt, lport, 1) : 0;
+	pkt_decrement_ttl(&pkt);
+	ctx_csum_hop_limit(ctx, family);
+	eth_write_macs(data, hop);
+	fast_fnat_rewrite(&pkt, local, &real->address, conn_lport.port, real->port, tcp_csum_diff,
+			  csum_complete);
+	return ctx_redirect(ctx, hop->ifindex);
+}
+
+/* The same for a caller that has the flow no more. */
+static __always_inline int fast_fnat_request_reparse(CTX_TYPE *ctx, void *data, __u32 family,
+						     struct conn *conn, __u32 meta)
+{
+	struct packet pkt;
+	struct flow flow;
+
+	fast_parse(&pkt, family, data);
+	flow.key = fast_client_key(&pkt, pkt_saddr(&pkt), pkt.source_port);
+	flow.hash = flow_hash(flow.key, fast_destination_key(&pkt));
+	return fast_fnat_request(ctx, data, family, &flow, conn, meta);
+}
+
+static __noinline int fast_fnat_request4(CTX_TYPE *ctx, void *data, struct conn *conn, __u32 meta)
+{
+	return fast_fnat_request_reparse(ctx, data, FAMILY_IPV4, conn, meta);
+}
+
+static __noinline int fast_fnat_request6(CTX_TYPE *ctx, void *data, struct conn *conn, __u32 meta)
+{
+	return fast_fnat_request_reparse(ctx, data, FAMILY_IPV6, conn, meta);
+}
+
+/* The client that this port stands for, if its connection is one for the fast path: its service; else 0. */
+static __always_inline struct service *fast_fnat_find_client(struct packet *pkt,
+							     struct local_port *lport)
+{
+	__u64 key = READ_ONCE(lport->key);
+	__u32 service_idx = key >> SERVICE_SHIFT, meta, now = clock_now();
+	struct service *service = TABLE_AT(services, service_idx);
+	struct real *real;
+	struct conn *conn;
+	struct flow flow;
+
+	lport = ADDR_DEP(lport, key);
+	real = TABLE_AT(reals, lport->real_idx);
+	/* Another port than the service's is one of FTP's data. */
+	if (!service || !service->port || service->mark || service->family != pkt->family ||
+	    !real || lport->server_port != real->port ||
+	    (unlikely(lport->slow_path) && !fast_can_adjust_tcp(pkt, lport)))
+		return NULL;
+	flow.key = key & CLIENT_MASK;
+	flow_set_endpoint(&flow, service_idx, service->key);
+	conn = fast_find_conn(pkt, &flow, &lport->client, &meta);
+	if (!conn || (meta & REAL_MASK) != lport->real_idx || !fast_refresh_conn(conn, meta, now) ||
+	    !lport_admit_fast_reply(lport) || !lport_recheck_key(lport, key))
+		return NULL;
+	pkt->real_idx = lport->real_idx;
+	pkt->destination_port = key >> 32;
+	return service;
+}
+
+/* A server's reply to a local port, or TO_SLOW_PATH. The caller's pointer may be void, as far as the verifier knows. */
+static __always_inline int fast_fnat_reply(CTX_TYPE *ctx, __u32 family)
+{
+	void *data = (void *)(long)ctx->data, *end = (void *)(long)ctx->data_end;
+	struct packet pkt = {
+		.ctx = ctx,
+		.ingress = ctx_ingress_ifindex(ctx),
+		.gso_size = ctx_gso_size(ctx),
+	};
+	struct local_port *lport;
+	struct service *service;
+	struct route *route;
+	__u32 tcp_csum_diff;
+	int csum_complete;
+
+	if (data + (family == FAMILY_IPV6 ? FAST_MIN_FRAME6 : FAST_MIN_FRAME4) > end)
+		return TO_SLOW_PATH;
+	fast_parse(&pkt, family, data);
+	lport = udp_has_no_checksum(&pkt) ? NULL : lport_lookup_reply(&pkt);
+	service = lport ? fast_fnat_find_client(&pkt, lport) : NULL;
+	if (!service)
+		return TO_SLOW_PATH;
+	pkt.new_address6 = &service->address;
+	pkt.new_address = service->address.word[0];
+	route = route_lookup_fast(&pkt, &lport->client);
+	if (!route)
+		return TO_SLOW_PATH;
+	stats_count(rewrite_prepare_reply(&pkt));
+	csum_complete = ctx_csum_is_complete(&pkt);
+	tcp_csum_diff = unlikely(lport->slow_path) && pkt.protocol == IPPROTO_TCP
+				? fast_adjust_tcp(&pkt, lport, 0)
+				: 0;
+	pkt_decrement_ttl(&pkt);
+	ctx_csum_hop_limit(ctx, family);
+	eth_write_macs(data, route->dmac);
+	fast_fnat_rewrite(&pkt, &service->address, &lport->client, service->port,
+			  pkt.destination_port, tcp_csum_diff, csum_complete);
+	return bpf_redirect(route->ifindex, 0);
+}
+
+static __noinline int fast_fnat_reply4(CTX_TYPE *ctx)
+{
+	return fast_fnat_reply(ctx, FAMILY_IPV4);
+}
+
+static __noinline int fast_fnat_reply6(CTX_TYPE *ctx)
+{
+	return fast_fnat_reply(ctx, FAMILY_IPV6);
+}
+
+#endif

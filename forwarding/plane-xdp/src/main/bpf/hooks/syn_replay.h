@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
+/*
+ * Turns a withheld reset into the client's SYN, which goes through the stages as if the client had repeated it. Where
+ * that cannot be done the reset is dropped, and the client does. The hook defines the same as for synproxy_programs.h.
+ */
+#ifndef SLUICE_SYN_REPLAY_H
+#define SLUICE_SYN_REPLAY_H
+
+#include "../datapath/synproxy/synproxy.h"
+
+/* Would the stages take the SYN for its service here? A mark's rules may name the clients' device. */
+static __always_inline int syn_replay_is_possible(CTX_TYPE *ctx, struct syn_replay *replay,
+						  __u32 family)
+{
+	struct service *service = TABLE_AT(services, replay->syn.key >> SERVICE_SHIFT);
+
+	return replay->syn.tcp_flag_word && service && service->family == family &&
+	       !service->mark && !ctx_is_egress(ctx);
+}
+
+static __always_inline void syn_replay_build(struct synproxy_packet *spkt,
+					     struct syn_replay *replay, __u32 family)
+{
+	if (family == FAMILY_IPV6) {
+		*addr_from_in6(&spkt->ip6.saddr) = replay->client;
+		*addr_from_in6(&spkt->ip6.daddr) = replay->vip.address;
+	} else {
+		spkt->ip.saddr = replay->client.word[0];
+		spkt->ip.daddr = replay->vip.address.word[0];
+	}
+	spkt->tcp.source = replay->syn.key >> 32;
+	spkt->tcp.dest = replay->vip.port;
+	spkt->tcp.seq = bpf_htonl(replay->syn.syn_seq);
+	tcp_flag_word(&spkt->tcp) = replay->syn.tcp_flag_word;
+#pragma unroll
+	for (int i = 0; i < OPTION_WORDS; i++)
+		if (sizeof(spkt->tcp) / 4 + i < spkt->tcp.doff)
+			spkt->option[i] = replay->syn.option[i];
+}
+
+static __always_inline int syn_replay_run(CTX_TYPE *ctx, __u32 family)
+{
+	struct syn_replay *replay = syn_replay_scratch();
+	struct parsed_headers *hdrs;
+	struct synproxy_packet *spkt;
+	int csum_complete = 0;
+
+	pkt_finish(VERDICT_WITHHELD);
+	if (!replay)
+		return CTX_ACT_DROP;
+	hdrs = syn_replay_is_possible(ctx, replay, family) ? parse_in_new_program(ctx, family)
+							   : NULL;
+	spkt = hdrs ? synproxy_packet_init(ctx, family, hdrs->l3) : NULL;
+	if (spkt) {
+		csum_complete = ctx_synproxy_csum_is_complete(ctx, spkt, family, hdrs);
+		syn_replay_build(spkt, replay, family);
+	}
+	replay->syn.tcp_flag_word = 0;
+	if (spkt && ctx_replace_packet(ctx, spkt, family, hdrs->l3, csum_complete))
+		ctx_tail_call(ctx, family == FAMILY_IPV6 ? PROGRAM_IPV6 : PROGRAM_IPV4);
+	return CTX_ACT_DROP;
+}
+
+#endif

@@ -1,0 +1,271 @@
+/* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
+/* The SYN proxy at tc, and for both hooks what becomes of a server's answer. */
+#ifndef SLUICE_TC_SYNPROXY_H
+#define SLUICE_TC_SYNPROXY_H
+
+#include "../datapath/redispatch/redispatch_synproxy.h"
+#include "../datapath/synproxy/synproxy.h"
+#include "tc_client_addr.h"
+
+/* Puts the draft in the packet's place; 0: there is no room. */
+static __always_inline int ctx_replace_packet(struct __sk_buff *skb, struct synproxy_packet *spkt,
+					      __u32 family, __u32 l3, int csum_complete)
+{
+	__u32 max_len =
+		family == FAMILY_IPV6 ? sizeof(*spkt) : sizeof(*spkt) - sizeof(spkt->padding);
+	__u64 bytes =
+		verifier_bound_length(synproxy_packet_finish(spkt, family, csum_complete), max_len);
+
+	if (!bytes || bpf_skb_change_tail(skb, l3 + bytes, 0))
+		return 0;
+	return !bpf_skb_store_bytes(skb, l3, family == FAMILY_IPV6 ? (void *)&spkt->ip6 : &spkt->ip,
+				    bytes, BPF_F_RECOMPUTE_CSUM);
+}
+
+/* Is the checksum at this offset left to the device? Only then does the kernel ignore a change of the payload. */
+static __always_inline int tc_csum_is_offloaded_at(struct __sk_buff *skb, __u32 offset, __u16 check)
+{
+	__u16 changed = check;
+
+	bpf_l4_csum_replace(skb, offset, 0, 1, 0);
+	bpf_skb_load_bytes(skb, offset, &changed, sizeof(changed));
+	bpf_skb_store_bytes(skb, offset, &check, sizeof(check), 0);
+	return changed == check;
+}
+
+/*
+ * As ctx_csum_is_complete(), of the packet whose header is in the draft, but exact: the draft replaces the packet,
+ * and no device would finish a checksum that only looked offloaded.
+ */
+static __always_inline int ctx_synproxy_csum_is_complete(struct __sk_buff *skb,
+							 struct synproxy_packet *spkt, __u32 family,
+							 struct parsed_headers *hdrs)
+{
+	__u64 sum = bpf_htons(hdrs->ip_bytes - (hdrs->l4 - hdrs->l3)) + bpf_htons(IPPROTO_TCP);
+	__u16 check = 0;
+
+	if (skb->gso_size || bpf_skb_load_bytes(skb, hdrs->l4 + 16, &check, sizeof(check)))
+		return 0;
+	if (family == FAMILY_IPV6)
+		sum += csum_address(addr_from_in6(&spkt->ip6.saddr)) +
+		       csum_address(addr_from_in6(&spkt->ip6.daddr));
+	else
+		sum += (__u64)spkt->ip.saddr + spkt->ip.daddr;
+	return check != (__u16)~csum_apply_diff(0xffff, sum) ||
+	       !tc_csum_is_offloaded_at(skb, hdrs->l4 + 16, check);
+}
+
+static __always_inline void ctx_tail_call(struct __sk_buff *skb, __u32 program)
+{
+	bpf_tail_call(skb, &families_tc, program);
+}
+
+static __always_inline int ctx_finish(struct __sk_buff *skb, __u32 verdict)
+{
+	return tc_finish(skb, verdict, 0);
+}
+
+static __always_inline int ctx_send_back(struct __sk_buff *skb)
+{
+	return bpf_redirect(skb->ingress_ifindex, 0);
+}
+
+static __always_inline int ctx_send_to_server(struct __sk_buff *skb, struct fnat_request *fnat)
+{
+	return fnat->resolve_idx ? tc_send_via_neighbour(fnat->resolve_idx)
+				 : bpf_redirect(fnat->ifindex, 0);
+}
+
+#include "synproxy_programs.h"
+
+SEC("tc")
+int sluice_tc_cookie4(struct __sk_buff *skb)
+{
+	return synproxy_handle_client(skb, FAMILY_IPV4);
+}
+
+SEC("tc")
+int sluice_tc_cookie6(struct __sk_buff *skb)
+{
+	return synproxy_handle_client(skb, FAMILY_IPV6);
+}
+
+SEC("tc")
+int sluice_tc_call4(struct __sk_buff *skb)
+{
+	return synproxy_connect_server(skb, FAMILY_IPV4);
+}
+
+SEC("tc")
+int sluice_tc_call6(struct __sk_buff *skb)
+{
+	return synproxy_connect_server(skb, FAMILY_IPV6);
+}
+
+/* Whose answer is it? 0: nobody waits for one. */
+static __always_inline struct local_port *tc_synproxy_find_lport(struct __sk_buff *skb,
+								 __u32 family)
+{
+	struct local_port *lport;
+	struct packet pkt;
+
+	pkt.ctx = skb;
+	pkt.data = (void *)(long)skb->data;
+	pkt.data_end = (void *)(long)skb->data_end;
+	OPTIMIZER_HIDE_VAR(pkt.data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(pkt.data_end);
+	pkt.family = family;
+	pkt.gso_size = skb->gso_size;
+	pkt.frame_bytes = skb->len;
+	pkt_init(&pkt);
+	if (parse_packet(&pkt) != VERDICT_CONTINUE)
+		return NULL;
+	/* What XDP has noted may have given way to another packet's. */
+	if (nat_handle_reply(&pkt) == VERDICT_CONTINUE)
+		synproxy_nat_save_reply_lport(pkt.real_idx, pkt.source_port);
+	lport = fnat_find_reply_lport(&pkt);
+	return synproxy_is_server_response(lport, pkt.event) &&
+			       (pkt.is_syn_ack || pkt.event == EV_ACK)
+		       ? lport
+		       : NULL;
+}
+
+/*
+ * The server learns who its client is at once: the client says nothing until its server speaks, or may have too much
+ * to say for a header in front of it. 0: there is no room.
+ */
+__noinline int tc_synproxy_add_client_addr(struct __sk_buff *skb, struct local_port *lport,
+					   __u32 l3)
+{
+	struct client_addr_header *header = client_addr_header_scratch();
+	struct fnat_request *fnat = fnat_request_scratch();
+	struct synproxy_packet *spkt = synproxy_packet_scratch();
+
+	if (!lport || !header || !fnat || !spkt)
+		return 0;
+	lport_get_flow(&fnat->flow, lport, READ_ONCE(lport->key));
+	fnat->lport_slot = lport_slot_of(lport);
+	fnat->real_idx = lport->real_idx;
+	fnat->server_port = lport->server_port;
+	fnat->protocol = IPPROTO_TCP;
+	fnat->l3 = l3;
+	fnat->l4 = l3 +
+		   (skb->protocol == bpf_htons(ETH_P_IPV6) ? sizeof(spkt->ip6) : sizeof(spkt->ip));
+	fnat->header_len = fnat->l4 - l3 + spkt->tcp.doff * 4;
+	fnat->ip_bytes = fnat->header_len;
+	fnat->addr_method = delivery_method(lport);
+	if (!client_addr_build_header(fnat, fnat->addr_method) ||
+	    !tc_insert_client_addr(skb, fnat, header, 0))
+		return 0;
+	client_addr_on_sent(fnat);
+	return 1;
+}
+
+/* sync_prepare_record() for a port whose server has accepted our SYN. The client gets no SYN-ACK of it. */
+__noinline int synproxy_prepare_record(struct local_port *lport)
+{
+	struct nat_lookup *nat = nat_lookup_scratch();
+	struct flow flow = {};
+
+	if (!lport || !nat)
+		return 0;
+	lport_get_flow(&flow, lport, READ_ONCE(lport->key));
+	flow.now = clock_now();
+	nat->key = (struct nat_client){
+		.client = lport->client,
+		.client_port = flow.key >> 32,
+		.server_port = lport->server_port,
+		.protocol = IPPROTO_TCP,
+	};
+	return nat_find_vip(lport->real_idx) && sync_prepare_record(&flow, 1);
+}
+
+/* Tells Java whether the server keeps our promise to the client (RFC 7323, 3.2). */
+static __always_inline void synproxy_report_timestamps(struct local_port *lport,
+						       struct synproxy_port *proxy,
+						       struct tcp_adjust *adj)
+{
+	struct fnat_source *source = TABLE_AT(sources, lport->real_idx);
+
+	if (source && proxy->syn_options & SYN_OPT_TIMESTAMPS)
+		WRITE_IF_CHANGED(source->no_timestamps, !adj->tsval);
+}
+
+/* A server's SYN-ACK: the server gets the end of the handshake, and its client may send. */
+static __always_inline int tc_synproxy_handle_synack(struct __sk_buff *skb, __u32 family)
+{
+	struct local_port *lport = tc_synproxy_find_lport(skb, family);
+	struct parsed_headers *hdrs = parsed_headers_scratch();
+	struct tcp_adjust *adj = hdrs && lport ? tcp_read_header(skb, hdrs->l4) : NULL;
+	struct synproxy_packet *spkt = adj ? synproxy_packet_init(skb, family, hdrs->l3) : NULL;
+	struct synproxy_port *proxy = spkt ? synproxy_port_of(lport) : NULL;
+	int csum_complete;
+
+	if (!proxy || server_cookie_is_stale_synack(skb, lport))
+		return TC_ACT_SHOT;
+	csum_complete = ctx_synproxy_csum_is_complete(skb, spkt, family, hdrs);
+	spkt->tcp.source = hdrs->source_port;
+	spkt->tcp.dest = hdrs->destination_port;
+	if (hdrs->event == EV_ACK || (synproxy_get_state(proxy) == SYNPROXY_WAITING &&
+				      adj->ack_seq != lport_server_first_seq(lport))) {
+		synproxy_build_server_reset(spkt, adj, family);
+		return ctx_replace_packet(skb, spkt, family, hdrs->l3, csum_complete) &&
+				       eth_swap_macs(skb)
+			       ? bpf_redirect(skb->ifindex, 0)
+			       : TC_ACT_SHOT;
+	}
+	if (redispatch_synproxy_filter_synack(skb, lport)) {
+		pkt_finish(VERDICT_WITHHELD);
+		return TC_ACT_SHOT;
+	}
+	server_cookie_store(skb, lport, hdrs->l4);
+	if (synproxy_get_state(proxy) == SYNPROXY_WAITING) {
+		synproxy_report_timestamps(lport, proxy, adj);
+		synproxy_set_open(lport, proxy, adj);
+		stats_count_handshake(real_service_idx(lport->real_idx));
+		lport_on_synproxy_accepted(lport);
+	}
+	delivery_confirm_first_seq(lport, adj->ack_seq - lport->seq_delta + lport->header_len);
+	if (sync_records_enabled() && synproxy_prepare_record(lport))
+		tc_send_records(skb, RECORD_CONNECTION);
+	synproxy_build_server_ack(spkt, adj, family, lport, proxy);
+	if (!ctx_replace_packet(skb, spkt, family, hdrs->l3, csum_complete) ||
+	    (delivery_method(lport) && !tc_synproxy_add_client_addr(skb, lport, hdrs->l3)) ||
+	    !eth_swap_macs(skb) || bpf_clone_redirect(skb, skb->ifindex, 0))
+		return TC_ACT_SHOT;
+	__builtin_memset(&spkt->tcp, 0, sizeof(spkt->tcp) + sizeof(spkt->option));
+	synproxy_packet_reverse(spkt, family);
+	spkt->tcp.source = hdrs->source_port;
+	spkt->tcp.dest = hdrs->destination_port;
+	synproxy_build_window_update(spkt, adj, proxy, !!lport->header_len);
+	if (ctx_replace_packet(skb, spkt, family, hdrs->l3, csum_complete) && eth_swap_macs(skb))
+		ctx_tail_call(skb, PROGRAM_FNAT_REPLY + (family == FAMILY_IPV6));
+	return TC_ACT_SHOT;
+}
+
+SEC("tc")
+int sluice_tc_answer4(struct __sk_buff *skb)
+{
+	return tc_synproxy_handle_synack(skb, FAMILY_IPV4);
+}
+
+SEC("tc")
+int sluice_tc_answer6(struct __sk_buff *skb)
+{
+	return tc_synproxy_handle_synack(skb, FAMILY_IPV6);
+}
+
+/* One that XDP has handed up; its frame gets back the address that it had (xdp_pass_to_tc). */
+static __always_inline int tc_synproxy_synack_from_xdp(struct __sk_buff *skb)
+{
+	__u32 *mac = (void *)(long)skb->data;
+	__u32 family = skb->protocol == bpf_htons(ETH_P_IPV6) ? FAMILY_IPV6 : FAMILY_IPV4;
+
+	if ((void *)(mac + 1) > (void *)(long)skb->data_end)
+		return TC_ACT_SHOT;
+	*mac ^= bpf_htonl(1);
+	ctx_tail_call(skb, PROGRAM_SYNPROXY_SYNACK + (family == FAMILY_IPV6));
+	return TC_ACT_SHOT;
+}
+
+#endif

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
+/* The PROXY protocol at XDP: the last program of what gets a header. */
+#ifndef SLUICE_XDP_CLIENT_ADDR_H
+#define SLUICE_XDP_CLIENT_ADDR_H
+
+#include "xdp_fnat.h"
+
+/* Frame, IP and TCP headers, in steps of two bytes. */
+#define MAX_HEADER_HALFWORDS 256
+
+/* Moves the beginning of the frame, up to `to`, forward by so many bytes. */
+__noinline int xdp_move_headers(struct xdp_md *ctx, __u32 bytes, __u32 to)
+{
+	void *data = (void *)(long)ctx->data, *end = (void *)(long)ctx->data_end;
+	__u16 *dst, *from;
+
+	OPTIMIZER_HIDE_VAR(data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(end);
+	dst = data;
+	from = data + (bytes & (CLIENT_ADDR_BUFFER_SIZE - 1));
+#pragma nounroll
+	for (__u32 i = 0; i < MAX_HEADER_HALFWORDS; i++) {
+		if (i * 2 >= to)
+			return 1;
+		if ((void *)(from + 1) > end || (void *)(dst + 1) > end)
+			return 0;
+		*dst++ = *from++;
+	}
+	return 0;
+}
+
+/* Writes the header there. */
+__noinline int xdp_write_client_addr(struct xdp_md *ctx, __u32 to)
+{
+	void *data = (void *)(long)ctx->data, *end = (void *)(long)ctx->data_end;
+	struct client_addr_header *header = client_addr_header_scratch();
+	__u8 *dst;
+
+	OPTIMIZER_HIDE_VAR(data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(end);
+	if (!header)
+		return 0;
+	dst = data + (to & 0x1ff);
+#pragma nounroll
+	for (__u32 i = 0; i < CLIENT_ADDR_BUFFER_SIZE; i++) {
+		if (i >= header->length)
+			return 1;
+		if ((void *)(dst + 1) > end)
+			return 0;
+		*dst++ = header->bytes[i];
+	}
+	return 1;
+}
+
+/* Shortens the frame to so many bytes; 0: it could not be. */
+static __always_inline int xdp_trim_frame(struct xdp_md *ctx, __u32 to)
+{
+	__s64 bytes = (void *)(long)ctx->data_end - (void *)(long)ctx->data;
+
+	OPTIMIZER_HIDE_VAR(bytes); /* else clang subtracts pointers in 32 bits */
+	return !bpf_xdp_adjust_tail(ctx, to - bytes);
+}
+
+/* 0: there is no room. */
+static __always_inline int xdp_insert_client_addr(struct xdp_md *ctx, struct fnat_request *fnat,
+						  struct client_addr_header *header)
+{
+	__u16 *check, sum;
+
+	if (!client_addr_patch_headers(ctx, fnat, fnat->addr_method == CLIENT_ADDR_STRIP_PAYLOAD))
+		return 0;
+	check = (void *)(long)ctx->data + fnat_csum_offset(fnat);
+	if ((void *)(check + 1) > (void *)(long)ctx->data_end)
+		return 0;
+	sum = csum_apply_diff(*check, (__u64)header->csum_diff + header->length_csum_diff);
+	if (fnat->protocol != IPPROTO_UDP)
+		*check = sum;
+	else if (*check)
+		*check = sum ?: 0xffff;
+	if (fnat->addr_method == CLIENT_ADDR_STRIP_PAYLOAD)
+		return xdp_trim_frame(ctx, header->offset);
+	return !bpf_xdp_adjust_head(ctx, -(int)header->length) &&
+	       xdp_move_headers(ctx, header->length, header->offset) &&
+	       xdp_write_client_addr(ctx, header->offset);
+}
+
+static __always_inline int xdp_drop_without_client_addr(struct fnat_request *fnat)
+{
+	stats_count_event(EVENT_UNTOLD);
+	return xdp_fnat_drop(fnat, VERDICT_TOO_BIG);
+}
+
+SEC("xdp")
+int sluice_xdp_tell(struct xdp_md *ctx)
+{
+	struct client_addr_header *header = client_addr_header_scratch();
+	struct fnat_request *fnat = fnat_request_scratch();
+
+	if (!fnat || !header)
+		return XDP_DROP;
+	if (!client_addr_prepare_header(fnat, header))
+		return xdp_fnat_drop(fnat, VERDICT_BROKEN);
+	if (fnat_is_fragmented(ctx, fnat))
+		return xdp_drop_without_client_addr(fnat);
+	xdp_update_tcp_csum(ctx, fnat->l4, client_addr_fit_toa(ctx, fnat));
+	if (!xdp_insert_client_addr(ctx, fnat, header))
+		return xdp_drop_without_client_addr(fnat);
+	client_addr_on_sent(fnat);
+	fnat_finish_request(fnat, VERDICT_FORWARDED);
+	return xdp_fnat_send(ctx, fnat,
+			     fnat->addr_method == CLIENT_ADDR_STRIP_PAYLOAD
+				     ? 0
+				     : client_addr_frag_mtu(fnat, fnat->ip_bytes));
+}
+
+#endif

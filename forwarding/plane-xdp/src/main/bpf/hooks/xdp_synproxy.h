@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
+/* The SYN proxy at XDP. What needs two packets in place of one is handed up to tc. */
+#ifndef SLUICE_XDP_SYNPROXY_H
+#define SLUICE_XDP_SYNPROXY_H
+
+#include "../datapath/synproxy/synproxy.h"
+
+/* Puts the draft in the packet's place; 0: there is no room. */
+static __always_inline int ctx_replace_packet(struct xdp_md *ctx, struct synproxy_packet *spkt,
+					      __u32 family, __u32 l3, int csum_complete)
+{
+	__u32 max_len =
+		family == FAMILY_IPV6 ? sizeof(*spkt) : sizeof(*spkt) - sizeof(spkt->padding);
+	__u64 bytes =
+		verifier_bound_length(synproxy_packet_finish(spkt, family, csum_complete), max_len);
+	__s64 growth = (__s64)ctx->data - ctx->data_end;
+
+	OPTIMIZER_HIDE_VAR(growth); /* else clang subtracts pointers in 32 bits */
+	l3 &= 0x1f;
+	if (!bytes || bpf_xdp_adjust_tail(ctx, growth + l3 + bytes))
+		return 0;
+	return !bpf_xdp_store_bytes(ctx, l3, family == FAMILY_IPV6 ? (void *)&spkt->ip6 : &spkt->ip,
+				    bytes);
+}
+
+static __always_inline int ctx_synproxy_csum_is_complete(struct xdp_md *ctx,
+							 struct synproxy_packet *spkt, __u32 family,
+							 struct parsed_headers *hdrs)
+{
+	return 1;
+}
+
+static __always_inline void ctx_tail_call(struct xdp_md *ctx, __u32 program)
+{
+	bpf_tail_call(ctx, &families_xdp, program);
+}
+
+static __always_inline int ctx_finish(struct xdp_md *ctx, __u32 verdict)
+{
+	return xdp_finish(ctx, verdict, 0);
+}
+
+static __always_inline int ctx_send_back(struct xdp_md *ctx)
+{
+	return ctx_redirect(ctx, ctx->ingress_ifindex);
+}
+
+static __always_inline int ctx_send_to_server(struct xdp_md *ctx, struct fnat_request *fnat)
+{
+	__u32 device_idx = ctx->ingress_ifindex % DEVICES;
+	struct device *device = TABLE_AT(devices, device_idx);
+
+	return device ? xdp_send(ctx, device, 0, fnat->ifindex, fnat->resolve_idx) : XDP_DROP;
+}
+
+#include "synproxy_programs.h"
+
+SEC("xdp")
+int sluice_xdp_cookie4(struct xdp_md *ctx)
+{
+	return synproxy_handle_client(ctx, FAMILY_IPV4);
+}
+
+SEC("xdp")
+int sluice_xdp_cookie6(struct xdp_md *ctx)
+{
+	return synproxy_handle_client(ctx, FAMILY_IPV6);
+}
+
+SEC("xdp")
+int sluice_xdp_call4(struct xdp_md *ctx)
+{
+	return synproxy_connect_server(ctx, FAMILY_IPV4);
+}
+
+SEC("xdp")
+int sluice_xdp_call6(struct xdp_md *ctx)
+{
+	return synproxy_connect_server(ctx, FAMILY_IPV6);
+}
+
+#endif

@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
+/*
+ * lblc, lblcr: a destination's requests stay with one server, or with a few, for the sake of their
+ * caches; who is new is chosen as by wlc (docs/development/ipvs.md#schedulers).
+ *
+ * lblc   one server, until it is busy: more active connections than its weight while another one
+ *        has not half as many.
+ * lblcr  the least loaded of a set; where that is busy the set gets one more, and after a while
+ *        without change it loses its most loaded one. The set is kept newest first; ours ends at
+ *        LBLC_MAX_MEMBERS.
+ *
+ * A destination that nobody asked for is forgotten when the kernel would look through its table: that
+ * is every half an hour, whatever the expiration says.
+ */
+#ifndef SLUICE_LBLC_H
+#define SLUICE_LBLC_H
+
+#include "least.h"
+
+/* A server of this service, also one that was removed; overload does not count. */
+static __always_inline int lblc_read_any_member(struct sched_candidate *cand, __u32 real_idx,
+						__u32 service_idx)
+{
+	struct real *real = TABLE_AT(reals, real_idx);
+	struct real_load *load = TABLE_AT(loads, real_idx);
+
+	if (!real || !load || real->service_idx != service_idx)
+		return 0;
+	cand->real_idx = real_idx;
+	cand->weight = READ_ONCE(real->weight);
+	cand->active = clamp_to_zero(READ_ONCE(load->active));
+	cand->inactive = clamp_to_zero(READ_ONCE(load->inactive));
+	return 1;
+}
+
+/* Reads a candidate; 0: the service has no such server now. */
+static __always_inline int lblc_read_member(struct sched_candidate *cand, __u32 real_idx,
+					    __u32 service_idx)
+{
+	struct real *real = TABLE_AT(reals, real_idx);
+
+	return real && lblc_read_any_member(cand, real_idx, service_idx) &&
+	       !(real->flags & REAL_REMOVED);
+}
+
+struct idle_search {
+	__u32 pos;
+	__u32 end;
+	__u32 found;
+};
+
+/* A server with less than half the active connections of its weight? */
+__noinline int lblc_scan_idle_line(struct idle_search *search)
+{
+	if (!search)
+		return 0;
+#pragma nounroll
+	for (int i = 0; i < POOL_LINE; i++) {
+		struct real *real;
+		struct real_load *load;
+		__u32 real_idx;
+
+		if (search->pos >= search->end)
+			return 0;
+		real_idx = sched_pool_at(search->pos);
+		search->pos++;
+		real = TABLE_AT(reals, real_idx);
+		load = TABLE_AT(loads, real_idx);
+		if (real && load &&
+		    clamp_to_zero(READ_ONCE(load->active)) * 2 < READ_ONCE(real->weight)) {
+			search->found = 1;
+			return 0;
+		}
+	}
+	return 1;
+}
+
+__noinline int lblc_has_idle_server(struct sched_request *sched)
+{
+	struct idle_search search = {};
+
+	if (!sched)
+		return 0;
+	search.pos = sched->base;
+	search.end = sched->base + sched->count;
+	for (int i = 0; i < MAX_POOL_LINES; i++)
+		if (!lblc_scan_idle_line(&search))
+			break;
+	return search.found;
+}
+
+static __always_inline int lblc_is_overloaded(struct sched_candidate *cand,
+					      struct sched_request *sched)
+{
+	return cand->active > cand->weight && lblc_has_idle_server(sched);
+}
+
+/* As wlc; a real's number or -verdict. */
+static __always_inline int lblc_schedule_wlc(struct sched_request *sched)
+{
+	__u32 policy = sched->policy;
+	int real_idx;
+
+	/* Not in a copy: the stack is small. */
+	sched->policy = POLICY_WLC | (policy & POLICY_ALL_LOAD);
+	real_idx = sched_least(sched);
+	sched->policy = policy;
+	return real_idx;
+}
+
+static __always_inline void lblc_key_init(struct lblc_key *key, struct sched_request *sched)
+{
+	__builtin_memset(key, 0, sizeof(*key));
+	key->service_idx = sched->service_idx;
+	key->epoch = sched->epoch;
+	key->address[0] = sched->destination;
+	key->address[1] = sched->destination_hash;
+}
+
+/* The stack is small: what is stored first comes from here. */
+const struct lblc_entry lblc_empty_entry = {};
+
+#if DRY_RUN
+PERCPU_MAP(asked_places, struct lblc_entry, 1);
+#endif
+
+/* The destination's servers; 0: none. Who only asks gets a copy, as they change with each choice. */
+static __always_inline struct lblc_entry *lblc_lookup(struct lblc_key *key)
+{
+	struct lblc_entry *entry = bpf_map_lookup_elem(&places, key);
+#if DRY_RUN
+	__u32 zero = 0;
+	struct lblc_entry *copy = bpf_map_lookup_elem(&asked_places, &zero);
+
+	if (!entry || !copy)
+		return NULL;
+	*copy = *entry;
+	entry = copy;
+#endif
+	return entry;
+}
+
+static __always_inline void lblc_insert(struct lblc_key *key, __u32 real_idx, __u32 now)
+{
+	struct lblc_entry *entry;
+
+	if (DRY_RUN)
+		return;
+	bpf_map_update_elem(&places, key, &lblc_empty_entry, BPF_ANY);
+	entry = bpf_map_lookup_elem(&places, key);
+	if (!entry)
+		return;
+	entry->used_at = now;
+	entry->changed_at = now;
+	entry->member[0] = real_idx;
+	WRITE_ONCE(entry->count, 1);
+}
+
+/* The least loaded usable member, or 0. */
+__noinline int lblcr_least_loaded(struct lblc_entry *entry, __u32 service_idx)
+{
+	struct sched_candidate best = {}, cand;
+
+	if (!entry)
+		return 0;
+#pragma nounroll
+	for (__u32 i = 0; i < LBLC_MAX_MEMBERS; i++) {
+		struct real_load *load;
+		__u32 real_idx;
+
+		if (i >= entry->count)
+			break;
+		real_idx = entry->member[i];
+		load = TABLE_AT(loads, real_idx);
+		if (!load || READ_ONCE(load->overloaded) ||
+		    !lblc_read_member(&cand, real_idx, service_idx) || !cand.weight)
+			continue;
+		if (!best.real_idx ||
+		    sched_overhead(&best) * cand.weight > sched_overhead(&cand) * best.weight)
+			best = cand;
+	}
+	return best.real_idx;
+}
+
+/* Takes the most loaded member out, of those that were removed, too. */
+__noinline int lblcr_remove_max_loaded(struct lblc_entry *entry, __u32 service_idx)
+{
+	struct sched_candidate worst = {}, cand;
+	__u32 worst_pos = 0;
+
+	if (!entry)
+		return 0;
+#pragma nounroll
+	for (__u32 i = 0; i < LBLC_MAX_MEMBERS; i++) {
+		if (i >= entry->count)
+			break;
+		if (!lblc_read_any_member(&cand, entry->member[i], service_idx) || !cand.weight)
+			continue;
+		if (!worst.real_idx ||
+		    sched_overhead(&worst) * cand.weight < sched_overhead(&cand) * worst.weight) {
+			worst = cand;
+			worst_pos = i + verifier_opaque_zero(cand.weight);
+		}
+	}
+	if (!worst.real_idx)
+		return 0;
+#pragma nounroll
+	for (__u32 i = 0; i < LBLC_MAX_MEMBERS - 1; i++)
+		if (i >= worst_pos)
+			entry->member[i] = entry->member[i + 1];
+	entry->count--;
+	return 1;
+}
+
+/* Puts a new member in front; one that is there stays where it is. */
+__noinline int lblcr_add_member(struct lblc_entry *entry, __u32 real_idx)
+{
+	if (!entry)
+		return 0;
+#pragma nounroll
+	for (__u32 i = 0; i < LBLC_MAX_MEMBERS; i++)
+		if (i < entry->count && entry->member[i] == real_idx)
+			return 0;
+#pragma nounroll
+	for (__u32 i = LBLC_MAX_MEMBERS - 1; i > 0; i--)
+		entry->member[i] = entry->member[i - 1];
+	entry->member[0] = real_idx;
+	if (entry->count < LBLC_MAX_MEMBERS)
+		entry->count++;
+	return 1;
+}
+
+static __always_inline int lblcr_select(struct sched_request *sched, struct lblc_entry *entry)
+{
+	struct sched_candidate cand = {};
+	int real_idx = lblcr_least_loaded(entry, sched->service_idx);
+
+	if (entry->count > 1 && sched->now - entry->changed_at > config.lblcr_expiration &&
+	    lblcr_remove_max_loaded(entry, sched->service_idx))
+		entry->changed_at = sched->now;
+	if (real_idx && lblc_read_member(&cand, real_idx, sched->service_idx) &&
+	    !lblc_is_overloaded(&cand, sched))
+		return real_idx;
+	real_idx = lblc_schedule_wlc(sched);
+	if (real_idx > 0 && lblcr_add_member(entry, real_idx))
+		entry->changed_at = sched->now;
+	return real_idx;
+}
+
+#define LBLC_SCAN_INTERVAL (3600 * config.half_second)
+
+/* Unused for so long when the table was last looked through? */
+static __always_inline int lblc_is_expired(struct lblc_entry *entry, struct sched_request *sched,
+					   __u32 expiration)
+{
+	__u32 period = LBLC_SCAN_INTERVAL;
+	__u32 last_scan =
+		period ? sched->now - (sched->now - sched->epoch_start) % period : sched->now;
+
+	return (__s32)(last_scan - entry->used_at) >= 0 && last_scan - entry->used_at >= expiration;
+}
+
+/* A real's number, or -verdict. */
+__noinline int sched_lblc(struct sched_request *sched)
+{
+	struct lblc_key key;
+	struct sched_candidate cand = {};
+	struct lblc_entry *entry;
+	__u32 replicated, expiration;
+	int real_idx;
+
+	if (!sched)
+		return -VERDICT_BROKEN;
+	replicated = (sched->policy & POLICY_MASK) == POLICY_LBLCR;
+	expiration = replicated ? config.lblcr_expiration : config.lblc_expiration;
+	lblc_key_init(&key, sched);
+	entry = lblc_lookup(&key);
+	if (entry && !lblc_is_expired(entry, sched, expiration)) {
+		WRITE_IF_CHANGED(entry->used_at, sched->now);
+		if (replicated)
+			return lblcr_select(sched, entry);
+		if (lblc_read_member(&cand, entry->member[0], sched->service_idx) && cand.weight &&
+		    !lblc_is_overloaded(&cand, sched))
+			return cand.real_idx;
+	}
+	real_idx = lblc_schedule_wlc(sched);
+	if (real_idx > 0)
+		lblc_insert(&key, real_idx, sched->now);
+	return real_idx;
+}
+
+#endif
