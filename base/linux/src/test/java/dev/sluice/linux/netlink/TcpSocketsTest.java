@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.sluice.linux.Accounts;
 import dev.sluice.linux.netlink.TcpSockets.Connection;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -51,7 +52,8 @@ class TcpSocketsTest {
         var server = new ServerSocket(0, 50, address);
         var client = new Socket(address, server.getLocalPort());
         Socket _ = server.accept()) {
-      assumeTrue(table.canReset(), "needs root and CONFIG_INET_DIAG_DESTROY");
+      assumeTrue(
+          Accounts.effectiveUid() == 0 && table.canReset(), "needs root and CONFIG_INET_DIAG_DESTROY");
       var local = new InetSocketAddress(address, server.getLocalPort());
       List<Connection> open = table.connections(local::equals);
       assertThat(open).extracting(Connection::localAddress).containsExactly(address);
