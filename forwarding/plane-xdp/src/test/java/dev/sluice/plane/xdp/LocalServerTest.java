@@ -16,6 +16,8 @@ import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.route.NextHops;
 import dev.sluice.plane.xdp.service.RealServerRecords;
 import java.util.List;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -30,6 +32,11 @@ class LocalServerTest {
   private static final String ROUTER_MAC = "02:11:22:33:44:01";
   private static final String BEHIND_ROUTER = "198.18.0.2";
   private static final String CLIENT = "198.51.100.1";
+
+  @BeforeEach
+  void needsRoot() {
+    Assumptions.assumeTrue(Rig.isRoot(), "needs root");
+  }
 
   @Test
   void framesOfOtherDirectorsGoToTheStackAndAllOthersAreForwarded() {
