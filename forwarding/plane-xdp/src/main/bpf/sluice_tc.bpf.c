@@ -15,9 +15,9 @@
 /* Among these flags of a next hop only HOP_RESOLVED may be set, or the packet cannot leave here. */
 #define CTX_HOP_FLAGS (HOP_RESOLVED | HOP_LOCAL | HOP_IPSEC)
 
-static __always_inline int ctx_can_redirect_to(__u32 ifindex)
+static __always_inline bool ctx_can_redirect_to(__u32 ifindex)
 {
-	return 1;
+	return true;
 }
 
 /*
@@ -28,7 +28,7 @@ static __always_inline int ctx_can_redirect_to(__u32 ifindex)
 #define CB_EGRESS_NO_ETH ((__u32)config.seed ^ 2) /* we added its frame header */
 
 /* Does the packet leave this machine, with such a mark? */
-static __always_inline int ctx_is_egress(struct __sk_buff *skb)
+static __always_inline bool ctx_is_egress(struct __sk_buff *skb)
 {
 	__u32 mark = skb->cb[0];
 
@@ -99,17 +99,18 @@ static __always_inline __u32 tc_route_reply(struct __sk_buff *skb, struct packet
  * Does the reply leave this machine by the way that the kernel chose? Not where that was chosen for a packet
  * from another address, and an IPsec policy may be for the virtual one.
  */
-static __always_inline int tc_reply_keeps_route(struct __sk_buff *skb, struct packet *pkt)
+static __always_inline bool tc_reply_keeps_route(struct __sk_buff *skb, struct packet *pkt)
 {
 	if (!ctx_is_egress(skb))
-		return 0;
+		return false;
 	return pkt_is_ipv6(pkt) ? !ipsec_may_apply(&pkt->ip6->daddr, FAMILY_IPV6, IPSEC_TO)
 				: !ipsec_may_apply(&pkt->ip->daddr, FAMILY_IPV4, IPSEC_TO);
 }
 
 static __always_inline __u32 tc_send_reply(struct __sk_buff *skb, struct packet *pkt, int *action)
 {
-	int ret = BPF_FIB_LKUP_RET_SUCCESS, keeps_route = tc_reply_keeps_route(skb, pkt);
+	int ret = BPF_FIB_LKUP_RET_SUCCESS;
+	bool keeps_route = tc_reply_keeps_route(skb, pkt);
 	__u32 device = 0, verdict;
 
 	/* The kernel has already routed what leaves this machine. */
@@ -125,7 +126,7 @@ static __always_inline __u32 tc_send_reply(struct __sk_buff *skb, struct packet 
 	}
 	if (pkt->nat)
 		tc_nat_l4(skb, pkt);
-	tc_record_if_needed(skb, 1);
+	tc_record_if_needed(skb, true);
 	if (keeps_route)
 		*action = tc_pass_unchanged(skb);
 	else if (!pkt_is_ipv6(pkt) && pkt->frag_mtu && ret == BPF_FIB_LKUP_RET_SUCCESS)
@@ -183,7 +184,7 @@ __noinline int tc_finish(struct __sk_buff *skb, __u32 verdict, __u32 detail)
 {
 	pkt_finish(verdict);
 	if (verdict == VERDICT_LOCAL)
-		tc_record_if_needed(skb, 0);
+		tc_record_if_needed(skb, false);
 	if (icmp_verdict_needs_error(verdict, detail) && tc_build_icmp_error(skb, verdict, detail))
 		return bpf_redirect(skb->ingress_ifindex, 0);
 	return VERDICT_PASSES(verdict) ? tc_pass_unchanged(skb) : TC_ACT_SHOT;
@@ -271,7 +272,7 @@ static __always_inline int tc_slow_path(struct __sk_buff *skb, __u32 family)
 	if (pkt.nat && pkt.nat != NAT_TUNNEL) {
 		tc_nat_l4(skb, &pkt);
 	} else {
-		tc_record_if_needed(skb, 0);
+		tc_record_if_needed(skb, false);
 		if (family == FAMILY_IPV4 && pkt.nat && pkt.frag_mtu &&
 		    verdict == VERDICT_FORWARDED && pkt.hop)
 			return tc_send_oversized(skb, pkt.frag_mtu, pkt.hop->ifindex, pkt.real_idx);
@@ -328,13 +329,13 @@ static __always_inline int ctx_call_fnat_request(struct __sk_buff *skb, __u32 fa
  * Makes so many bytes readable; 0: there are fewer. Many drivers copy only the headers out of their pages,
  * and UDP's are shorter than what the fast path reads.
  */
-static __always_inline int tc_ensure_linear(struct __sk_buff *skb, void **data, void **end,
-					    __u32 bytes)
+static __always_inline bool tc_ensure_linear(struct __sk_buff *skb, void **data, void **end,
+					     __u32 bytes)
 {
 	if (likely(*data + bytes <= *end))
-		return 1;
+		return true;
 	if (skb->len < bytes || bpf_skb_pull_data(skb, bytes))
-		return 0;
+		return false;
 	*data = (void *)CTX_FIELD(skb, data);
 	*end = (void *)CTX_FIELD(skb, data_end);
 	return *data + bytes <= *end;
@@ -499,16 +500,16 @@ int sluice_own(struct __sk_buff *skb)
  * Is it a reply of a NAT server on this machine? Forwarded packets have come in by a device, and may be one
  * where the firewall sends such a server's packets on, as Docker does with a published port.
  */
-static __always_inline int tc_is_local_server_reply(struct __sk_buff *skb, __u32 offset,
-						    __u32 family)
+static __always_inline bool tc_is_local_server_reply(struct __sk_buff *skb, __u32 offset,
+						     __u32 family)
 {
 	struct endpoint_keys keys = {};
 	int result;
 
 	if (skb->ingress_ifindex && !(config.features & FEATURE_PUBLISHED))
-		return 0;
+		return false;
 	if (ctx_is_egress(skb) || !config.nat_servers || !family)
-		return 0;
+		return false;
 	result = tc_read_endpoints(skb, offset, family, &keys);
 	if (result != ENDPOINTS_FOUND)
 		return result == ENDPOINTS_IN_FIRST_FRAGMENT;

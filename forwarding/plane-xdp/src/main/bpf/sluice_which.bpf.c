@@ -9,9 +9,9 @@
 
 #define CTX_TYPE struct xdp_md
 
-static __always_inline int ctx_is_egress(struct xdp_md *ctx)
+static __always_inline bool ctx_is_egress(struct xdp_md *ctx)
 {
-	return 0;
+	return false;
 }
 
 /* A question has no call. */
@@ -86,7 +86,7 @@ static __always_inline __u32 which_find_real(struct xdp_md *ctx, struct packet *
 	return slow_find_conn(pkt);
 }
 
-static __always_inline int which_is_reachable(struct real *real)
+static __always_inline bool which_is_reachable(struct real *real)
 {
 	struct next_hop *hop = real_hop(real);
 

@@ -20,7 +20,7 @@ static __always_inline void ctx_pull(struct xdp_md *ctx, __u32 bytes)
 #define CTX_HOP_FLAGS (HOP_RESOLVED | HOP_LOCAL | HOP_BY_TC | HOP_IPSEC)
 
 /* Does the device take frames from here? */
-static __always_inline int ctx_can_redirect_to(__u32 ifindex)
+static __always_inline bool ctx_can_redirect_to(__u32 ifindex)
 {
 	struct device *device = TABLE_AT(devices, ifindex % DEVICES);
 
@@ -29,9 +29,9 @@ static __always_inline int ctx_can_redirect_to(__u32 ifindex)
 }
 
 /* Does the packet leave this machine? */
-static __always_inline int ctx_is_egress(struct xdp_md *ctx)
+static __always_inline bool ctx_is_egress(struct xdp_md *ctx)
 {
-	return 0;
+	return false;
 }
 
 /* The size of the buffer for it, a power of two. */

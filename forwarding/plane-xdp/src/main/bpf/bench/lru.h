@@ -33,36 +33,36 @@ struct ref_packet {
 	__u8 event;
 };
 
-static __always_inline int ref_parse_l4(struct ref_packet *pkt, void *l4, void *end)
+static __always_inline bool ref_parse_l4(struct ref_packet *pkt, void *l4, void *end)
 {
 	struct tcphdr *tcp = l4;
 	struct udphdr *udp = l4;
 
 	if (pkt->protocol == IPPROTO_UDP) {
 		if ((void *)(udp + 1) > end)
-			return 0;
+			return false;
 		pkt->event = EV_NONE;
 	} else {
 		__u8 flags;
 
 		if (pkt->protocol != IPPROTO_TCP || (void *)(tcp + 1) > end)
-			return 0;
+			return false;
 		flags = ((__u8 *)tcp)[13];
 		pkt->event = flags & 4 ? EV_RST : flags & 2 ? EV_SYN : flags & 1 ? EV_FIN : EV_ACK;
 	}
 	pkt->source = udp->source;
 	pkt->destination = udp->dest;
-	return 1;
+	return true;
 }
 
-static __always_inline int ref_parse4(struct ref_packet *pkt, void *data, void *end)
+static __always_inline bool ref_parse4(struct ref_packet *pkt, void *data, void *end)
 {
 	struct ethhdr *eth = data;
 	struct iphdr *ip = data + sizeof(*eth);
 	__u32 header;
 
 	if ((void *)(ip + 1) > end || *((__u16 *)data + 6) != bpf_htons(ETH_P_IP))
-		return 0;
+		return false;
 	header = ip->ihl * 4;
 	pkt->eth = eth;
 	pkt->ip = ip;
@@ -70,45 +70,45 @@ static __always_inline int ref_parse4(struct ref_packet *pkt, void *data, void *
 	pkt->protocol = ip->protocol;
 	if (ip->version != 4 || header < sizeof(*ip) || pkt->bytes < header ||
 	    (void *)ip + pkt->bytes > end)
-		return 0;
+		return false;
 	if (ip->frag_off & bpf_htons(0x3fff))
-		return 0;
+		return false;
 	return ref_parse_l4(pkt, (void *)ip + header, end);
 }
 
-static __always_inline int ref_parse6(struct ref_packet *pkt, void *data, void *end)
+static __always_inline bool ref_parse6(struct ref_packet *pkt, void *data, void *end)
 {
 	struct ethhdr *eth = data;
 	struct ipv6hdr *ip = data + sizeof(*eth);
 
 	if ((void *)(ip + 1) > end || *((__u16 *)data + 6) != bpf_htons(ETH_P_IPV6))
-		return 0;
+		return false;
 	pkt->eth = eth;
 	pkt->ip6 = ip;
 	pkt->bytes = sizeof(*ip) + bpf_ntohs(ip->payload_len);
 	pkt->protocol = ip->nexthdr;
 	if (ip->version != 6 || (void *)ip + pkt->bytes > end)
-		return 0;
+		return false;
 	return ref_parse_l4(pkt, ip + 1, end);
 }
 
-static __always_inline int ref_parse(struct ref_packet *pkt, void *data, void *end)
+static __always_inline bool ref_parse(struct ref_packet *pkt, void *data, void *end)
 {
 	return ref_parse4(pkt, data, end) || ref_parse6(pkt, data, end);
 }
 
 /* R1; 0: not for us. */
-static __always_inline int ref_swap_macs(void *data, void *end)
+static __always_inline bool ref_swap_macs(void *data, void *end)
 {
 	struct ref_packet pkt = {};
 	__u8 mac[ETH_ALEN];
 
 	if (!ref_parse(&pkt, data, end))
-		return 0;
+		return false;
 	__builtin_memcpy(mac, pkt.eth->h_dest, ETH_ALEN);
 	__builtin_memcpy(pkt.eth->h_dest, pkt.eth->h_source, ETH_ALEN);
 	__builtin_memcpy(pkt.eth->h_source, mac, ETH_ALEN);
-	return 1;
+	return true;
 }
 
 struct lru_value {

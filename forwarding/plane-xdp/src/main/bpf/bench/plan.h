@@ -170,16 +170,16 @@ static __always_inline void plan_write_reply(struct frame_tuple *in_frame, __u32
  * buffer: a driver's packet does not lie there either, and a program that reads a word of which half was just
  * written would have to wait for it.
  */
-static __always_inline int plan_write_frame(void *data, void *end)
+static __always_inline bool plan_write_frame(void *data, void *end)
 {
 	__u32 flow, client, vip;
 	__u64 *to = data;
 
 	if (plan.stopped || (void *)(to + FRAME4_WORDS) > end)
-		return 0;
+		return false;
 	if (plan.unrecorded) {
 		plan_record_request(data + SOURCE4_OFFSET);
-		return 0;
+		return false;
 	}
 	flow = plan_next_flow();
 	client = plan_client_address(flow);
@@ -190,7 +190,7 @@ static __always_inline int plan_write_frame(void *data, void *end)
 			to[i] = plan.frame[i];
 	if (plan.ipv6) {
 		if ((void *)(to + FRAME6_WORDS) > end)
-			return 0;
+			return false;
 		if (plan.replies) {
 			*(__u32 *)(data + DESTINATION6_OFFSET) = client;
 			*(__u16 *)(data + PORTS6_OFFSET + 2) = plan_client_port(flow);
@@ -215,7 +215,7 @@ static __always_inline int plan_write_frame(void *data, void *end)
 	}
 	plan.sent++;
 	__sync_fetch_and_add(&plan.pause, 1);
-	return 1;
+	return true;
 }
 
 #endif

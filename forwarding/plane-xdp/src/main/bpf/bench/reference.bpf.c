@@ -49,7 +49,7 @@ int r1_swap(struct xdp_md *ctx)
 }
 
 /* Addressed to the device, and not only seen by it? */
-static __always_inline int ref_is_for_device(struct xdp_md *ctx)
+static __always_inline bool ref_is_for_device(struct xdp_md *ctx)
 {
 	__u32 device_idx = ctx->ingress_ifindex % DEVICES;
 	struct device *device = TABLE_AT(devices, device_idx);

@@ -10,7 +10,7 @@
 #include "../datapath/fast/fast_tcp_adjust.h"
 
 /* A constant: in a plane without these tables the verifier takes out what depends on it. */
-static __always_inline int fnat_has_tables(void)
+static __always_inline bool fnat_has_tables(void)
 {
 	return LOAD_TIME_CONST(given_mask) >= 16;
 }
@@ -147,7 +147,7 @@ static __always_inline int fast_fnat_request(CTX_TYPE *ctx, void *data, __u32 fa
 	    !stats_count_fast_packet(real_idx, pkt.ip_bytes))
 		return TO_SLOW_PATH;
 	csum_complete = ctx_csum_is_complete(&pkt);
-	tcp_csum_diff = lport ? fast_adjust_tcp(&pkt, lport, 1) : 0;
+	tcp_csum_diff = lport ? fast_adjust_tcp(&pkt, lport, true) : 0;
 	pkt_decrement_ttl(&pkt);
 	ctx_csum_hop_limit(ctx, family);
 	eth_write_macs(data, hop);
@@ -238,7 +238,7 @@ static __always_inline int fast_fnat_reply(CTX_TYPE *ctx, __u32 family)
 	stats_count(rewrite_prepare_reply(&pkt));
 	csum_complete = ctx_csum_is_complete(&pkt);
 	tcp_csum_diff = unlikely(lport->slow_path) && pkt.protocol == IPPROTO_TCP
-				? fast_adjust_tcp(&pkt, lport, 0)
+				? fast_adjust_tcp(&pkt, lport, false)
 				: 0;
 	pkt_decrement_ttl(&pkt);
 	ctx_csum_hop_limit(ctx, family);

@@ -13,15 +13,15 @@
 #include "fast_fnat.h"
 
 /* Rewrites the packet for its server, by whatever method; 0: that failed. */
-static __always_inline int fast_rewrite(struct packet *pkt, __u32 real_idx, struct next_hop *hop,
-					__u32 method)
+static __always_inline bool fast_rewrite(struct packet *pkt, __u32 real_idx, struct next_hop *hop,
+					 __u32 method)
 {
 	struct tunnel *tunnel;
 	int csum_complete;
 
 	if (method == METHOD_DR) {
 		eth_write_macs(pkt->data, hop);
-		return 1;
+		return true;
 	}
 	csum_complete = ctx_csum_is_complete(pkt);
 	if (method == METHOD_TUN) {
@@ -34,7 +34,7 @@ static __always_inline int fast_rewrite(struct packet *pkt, __u32 real_idx, stru
 	eth_write_macs(pkt->data, hop);
 	rewrite_destination(pkt);
 	ctx_nat_l4(pkt, csum_complete);
-	return 1;
+	return true;
 }
 
 /* Sends a client's packet that has been counted, and whose server fast_can_forward(). */
@@ -187,7 +187,7 @@ static __noinline int fast_nat_reply6(CTX_TYPE *ctx, void *data, __u32 real_idx)
 }
 
 /* Is the packet certainly for no service? There may be services that its address and port do not show. */
-static __always_inline int fast_is_for_no_service(__u32 candidate_idx)
+static __always_inline bool fast_is_for_no_service(__u32 candidate_idx)
 {
 	return !candidate_idx && !(config.features & (WILDCARD_FEATURES | FEATURE_TRACE));
 }
@@ -243,7 +243,7 @@ static __noinline int fast_fnat_syn6(CTX_TYPE *ctx, void *data, __u32 real_idx)
 	return fast_fnat_syn(ctx, data, FAMILY_IPV6, real_idx);
 }
 
-static __always_inline int fast_real_uses_lports(__u32 real_idx)
+static __always_inline bool fast_real_uses_lports(__u32 real_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
 

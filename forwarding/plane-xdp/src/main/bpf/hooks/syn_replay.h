@@ -9,8 +9,8 @@
 #include "../datapath/synproxy/synproxy.h"
 
 /* Would the stages take the SYN for its service here? A mark's rules may name the clients' device. */
-static __always_inline int syn_replay_is_possible(CTX_TYPE *ctx, struct syn_replay *replay,
-						  __u32 family)
+static __always_inline bool syn_replay_is_possible(CTX_TYPE *ctx, struct syn_replay *replay,
+						   __u32 family)
 {
 	struct service *service = TABLE_AT(services, replay->syn.key >> SERVICE_SHIFT);
 

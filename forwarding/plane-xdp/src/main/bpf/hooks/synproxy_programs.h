@@ -11,23 +11,23 @@
 #include "../datapath/packet/trace.h"
 
 /* Sends the frame back to who sent it; 0: it is cut off. */
-static __always_inline int eth_swap_macs(CTX_TYPE *ctx)
+static __always_inline bool eth_swap_macs(CTX_TYPE *ctx)
 {
 	__u16 *mac = (void *)(long)ctx->data, word;
 
 	if ((void *)(mac + 7) > (void *)(long)ctx->data_end)
-		return 0;
+		return false;
 #pragma unroll
 	for (int i = 0; i < 3; i++) {
 		word = mac[i];
 		mac[i] = mac[i + 3];
 		mac[i + 3] = word;
 	}
-	return 1;
+	return true;
 }
 
 /* Does the client that has brought no cookie wait for a record? */
-static __always_inline int synproxy_client_awaits_sync(__u32 event)
+static __always_inline bool synproxy_client_awaits_sync(__u32 event)
 {
 	struct synproxy_auth *auth = synproxy_auth_scratch();
 
@@ -86,7 +86,8 @@ static __always_inline int synproxy_connect_server(CTX_TYPE *ctx, __u32 family)
 	struct address *local = lport ? lport_source_address(lport) : NULL;
 	struct tcp_adjust *adj = fnat ? tcp_read_header(ctx, fnat->l4) : NULL;
 	struct synproxy_packet *spkt = adj ? synproxy_packet_init(ctx, family, fnat->l3) : NULL;
-	int csum_complete, timed_out;
+	int csum_complete;
+	bool timed_out;
 
 	if (!hdrs || !lport || !proxy || !local || !spkt || hdrs->event == EV_SYN)
 		return CTX_ACT_DROP;

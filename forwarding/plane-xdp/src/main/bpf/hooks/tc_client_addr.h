@@ -26,16 +26,16 @@ __noinline int tc_move_payload(struct __sk_buff *skb, __u32 offset, __u32 bytes,
 }
 
 /* 0: there is no room. */
-static __always_inline int tc_insert_client_addr(struct __sk_buff *skb, struct fnat_request *fnat,
-						 struct client_addr_header *header,
-						 __u32 without_payload)
+static __always_inline bool tc_insert_client_addr(struct __sk_buff *skb, struct fnat_request *fnat,
+						  struct client_addr_header *header,
+						  __u32 without_payload)
 {
 	__u32 check = fnat_csum_offset(fnat);
 	__u64 udp = fnat->protocol == IPPROTO_UDP ? BPF_F_MARK_MANGLED_0 : 0, length;
 
 	if (!client_addr_patch_headers(skb, fnat, without_payload) ||
 	    !tc_move_payload(skb, header->offset, header->payload_len, header->length))
-		return 0;
+		return false;
 	bpf_l4_csum_replace(skb, check, 0, header->length_csum_diff, BPF_F_PSEUDO_HDR | udp);
 	bpf_l4_csum_replace(skb, check, 0, header->csum_diff, udp);
 	length = verifier_bound_length(header->length, CLIENT_ADDR_BUFFER_SIZE);

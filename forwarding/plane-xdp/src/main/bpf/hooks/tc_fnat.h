@@ -149,7 +149,7 @@ static __always_inline void tc_fnat_undo_reply(struct packet *pkt, struct local_
 		fnat_rewrite_destination(pkt, local, lport->port);
 		tc_nat_l4(pkt->ctx, pkt);
 	}
-	tc_update_tcp_csum(pkt->ctx, pkt_l4_offset(), fnat_adjust_reply_tcp(pkt->ctx, lport, 1));
+	tc_update_tcp_csum(pkt->ctx, pkt_l4_offset(), fnat_adjust_reply_tcp(pkt->ctx, lport, true));
 }
 
 /* A reply to a client of the other family, or why it cannot be sent. */
@@ -171,8 +171,8 @@ static __always_inline __u32 tc_fnat_xlat_reply(struct __sk_buff *skb, struct pa
 	if (pkt_is_ipv6(pkt))
 		tc_csum_hop_limit(skb);
 	eth_write_macs(pkt->eth, xlat->macs);
-	tc_update_tcp_csum(skb, pkt_l4_offset(), fnat_adjust_reply_tcp(skb, lport, 0));
-	tc_record_if_needed(skb, 1);
+	tc_update_tcp_csum(skb, pkt_l4_offset(), fnat_adjust_reply_tcp(skb, lport, false));
+	tc_record_if_needed(skb, true);
 	if (tc_xlat(skb))
 		*action = verdict == VERDICT_REPLY ? bpf_redirect(xlat->ifindex, 0)
 						   : tc_send_by_route(skb, xlat->ifindex);
@@ -233,7 +233,7 @@ static __always_inline int tc_fnat_reply(struct __sk_buff *skb, __u32 family)
 		stats_count(verdict);
 		return action;
 	}
-	tc_update_tcp_csum(skb, pkt_l4_offset(), fnat_adjust_reply_tcp(skb, lport, 0));
+	tc_update_tcp_csum(skb, pkt_l4_offset(), fnat_adjust_reply_tcp(skb, lport, false));
 	if (!pkt_reload_pointers(&pkt))
 		return TC_ACT_SHOT;
 	if (frag_is_first(&pkt))

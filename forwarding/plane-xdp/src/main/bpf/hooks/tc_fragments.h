@@ -82,7 +82,7 @@ static __always_inline __u32 tc_tx_csum_offset(struct tx_params *tx)
 	return tx->l4 + (tx->protocol == IPPROTO_UDP ? 6 : 16);
 }
 
-static __always_inline int tc_tx_fits_mtu(struct tx_params *tx, __u32 frame_bytes)
+static __always_inline bool tc_tx_fits_mtu(struct tx_params *tx, __u32 frame_bytes)
 {
 	return !tx->mtu || frame_bytes - sizeof(struct ethhdr) <= tx->mtu;
 }

@@ -22,17 +22,17 @@ static __always_inline struct device *tc_device_with_flag(struct __sk_buff *skb,
  * Removes tags with VLAN ID 0, as Linux does after this hook without running it again. 0: a tag remains, so the
  * frame belongs to a VLAN device or to nobody.
  */
-static __always_inline int tc_pop_priority_tags(struct __sk_buff *skb)
+static __always_inline bool tc_pop_priority_tags(struct __sk_buff *skb)
 {
 #pragma unroll
 	for (int i = 0; i < MAX_PRIORITY_TAGS; i++) {
 		if (skb->vlan_tci & VLAN_ID_MASK || tc_device_with_flag(skb, DEVICE_VLAN0) ||
 		    bpf_skb_vlan_pop(skb))
-			return 0;
+			return false;
 		if (!skb->vlan_present)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static __always_inline __u32 tc_jiffies_since_xdp(struct device *device)
@@ -47,7 +47,7 @@ static __always_inline __u32 tc_jiffies_since_xdp(struct device *device)
  * forwards without asking: XDP passes no such packet, and so established connections go on at once when a driver
  * drops the program.
  */
-static __always_inline int tc_was_passed_by_xdp(struct __sk_buff *skb)
+static __always_inline bool tc_was_passed_by_xdp(struct __sk_buff *skb)
 {
 	struct device *device = tc_device_with_flag(skb, DEVICE_XDP);
 

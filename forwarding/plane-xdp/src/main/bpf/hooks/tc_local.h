@@ -106,7 +106,7 @@ static __always_inline __u32 tc_family(struct __sk_buff *skb)
 	return skb->protocol == bpf_htons(ETH_P_IPV6) ? FAMILY_IPV6 : 0;
 }
 
-static __always_inline int tc_is_nat_reply(struct endpoint_keys *keys)
+static __always_inline bool tc_is_nat_reply(struct endpoint_keys *keys)
 {
 	return config.nat_servers && nat_lookup_real(keys->from);
 }
@@ -115,20 +115,20 @@ static __always_inline int tc_is_nat_reply(struct endpoint_keys *keys)
  * Do the servers of this service use NAT? The first one decides. With direct routing and tunnels a server
  * would see its own address as the source.
  */
-static __always_inline int svc_uses_nat(__u32 index)
+static __always_inline bool svc_uses_nat(__u32 index)
 {
 	struct service *service = TABLE_AT(services, index);
 	struct real *real;
 
 	if (!service)
-		return 0;
+		return false;
 	index = sched_pool_at(service->ring[service->active_ring & 1].base);
 	real = TABLE_AT(reals, index);
 	return real && real->method == METHOD_NAT;
 }
 
 /* At the loopback: is it a request to such a service, or a reply of a NAT server on this machine? */
-static __always_inline int tc_is_local_nat_traffic(struct endpoint_keys *keys)
+static __always_inline bool tc_is_local_nat_traffic(struct endpoint_keys *keys)
 {
 	__u32 service_idx = svc_lookup(keys->to);
 
@@ -136,7 +136,7 @@ static __always_inline int tc_is_local_nat_traffic(struct endpoint_keys *keys)
 }
 
 /* Adds a frame header to a packet without one; 0: there is no room. */
-static __always_inline int tc_add_eth_header(struct __sk_buff *skb)
+static __always_inline bool tc_add_eth_header(struct __sk_buff *skb)
 {
 	__u16 type = skb->protocol;
 
@@ -157,7 +157,7 @@ __noinline int tc_pass_unchanged(struct __sk_buff *skb)
 }
 
 /* Is the frame a reply that we sent to the loopback? */
-static __always_inline int tc_is_looped_back_reply(struct __sk_buff *skb)
+static __always_inline bool tc_is_looped_back_reply(struct __sk_buff *skb)
 {
 	__u32 *frame = (void *)(long)skb->data;
 

@@ -44,7 +44,7 @@ static __always_inline void synproxy_packet_set_addresses(struct synproxy_packet
 }
 
 /* The packet has the port's place behind its Ethernet header. 1: a SYN was sent. */
-static __always_inline int tc_synproxy_resend_syn(struct __sk_buff *skb, __u32 family)
+static __always_inline bool tc_synproxy_resend_syn(struct __sk_buff *skb, __u32 family)
 {
 	/* On the stack: a packet may come in between and use a processor's own space. */
 	struct synproxy_packet spkt __attribute__((aligned(8)));
@@ -57,23 +57,23 @@ static __always_inline int tc_synproxy_resend_syn(struct __sk_buff *skb, __u32 f
 	__u64 key;
 
 	if (bpf_skb_load_bytes(skb, sizeof(struct ethhdr), &slot, sizeof(slot)))
-		return 0;
+		return false;
 	slot = redispatch_synproxy(slot, family);
 	lport = TABLE_AT(local_ports, slot);
 	proxy = TABLE_AT(proxied_ports, slot);
 	key = lport ? READ_ONCE(lport->key) : 0;
 	if (!lport || !proxy || !synproxy_client_is_waiting(ADDR_DEP(lport, key), key) ||
 	    synproxy_get_state(proxy) != SYNPROXY_WAITING)
-		return 0;
+		return false;
 	lport = ADDR_DEP(lport, key);
 	real = TABLE_AT(reals, lport->real_idx);
 	from = lport_source_address(lport);
 	if (!real || !from || real->family != family || real->flags & REAL_REMOVED)
-		return 0;
+		return false;
 	hop = real_hop(real);
 	if ((hop->flags & (HOP_RESOLVED | HOP_LOCAL)) != HOP_RESOLVED ||
 	    (hop->flags & HOP_IPSEC && ipsec_may_apply_to_request(real, family, from)))
-		return 0;
+		return false;
 	__builtin_memset(&spkt, 0, sizeof(spkt));
 	synproxy_packet_set_addresses(&spkt, family, from, &real->address);
 	spkt.tcp.source = lport_source_port(lport);

@@ -37,7 +37,7 @@ __noinline int tc_send_records(struct __sk_buff *skb, __u32 kind)
 }
 
 /* Before the segment of parsed_headers_scratch() is sent on; as in sync_prepare_record_for_packet(). */
-static __always_inline void tc_record_if_needed(struct __sk_buff *skb, __u32 server_accepted)
+static __always_inline void tc_record_if_needed(struct __sk_buff *skb, bool server_accepted)
 {
 	if (sync_records_enabled() && sync_prepare_record_for_packet(server_accepted))
 		tc_send_records(skb, RECORD_CONNECTION);
@@ -137,7 +137,7 @@ struct record_packet {
 	};
 } __attribute__((aligned(8)));
 
-static __always_inline int addr_fits_ipv4(const struct address *a)
+static __always_inline bool addr_fits_ipv4(const struct address *a)
 {
 	return !(a->word[1] | a->word[2] | a->word[3]);
 }
@@ -219,8 +219,8 @@ __noinline int record_write_headers(struct record_packet *rpkt, struct sync_reci
 }
 
 /* Puts the packet in the clone's place; 0: there is no room. */
-static __always_inline int record_replace_packet(struct __sk_buff *skb, struct record_packet *rpkt,
-						 __u32 family, __u32 record_bytes)
+static __always_inline bool record_replace_packet(struct __sk_buff *skb, struct record_packet *rpkt,
+						  __u32 family, __u32 record_bytes)
 {
 	__u32 bytes = (family == FAMILY_IPV6 ? sizeof(rpkt->ip6) : sizeof(rpkt->ip)) +
 		      sizeof(rpkt->udp) + record_bytes;
@@ -229,7 +229,7 @@ static __always_inline int record_replace_packet(struct __sk_buff *skb, struct r
 	if ((skb->protocol != eth.h_proto && bpf_skb_change_proto(skb, eth.h_proto, 0)) ||
 	    bpf_skb_change_tail(skb, sizeof(eth) + bytes, 0) ||
 	    bpf_skb_store_bytes(skb, 0, &eth, sizeof(eth), 0))
-		return 0;
+		return false;
 	return !bpf_skb_store_bytes(skb, sizeof(eth),
 				    family == FAMILY_IPV6 ? (void *)&rpkt->ip6 : &rpkt->ip, bytes,
 				    BPF_F_RECOMPUTE_CSUM | BPF_F_INVALIDATE_HASH);

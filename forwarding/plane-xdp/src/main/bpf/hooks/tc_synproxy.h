@@ -8,8 +8,8 @@
 #include "tc_client_addr.h"
 
 /* Puts the draft in the packet's place; 0: there is no room. */
-static __always_inline int ctx_replace_packet(struct __sk_buff *skb, struct synproxy_packet *spkt,
-					      __u32 family, __u32 l3, int csum_complete)
+static __always_inline bool ctx_replace_packet(struct __sk_buff *skb, struct synproxy_packet *spkt,
+					       __u32 family, __u32 l3, int csum_complete)
 {
 	__u32 max_len =
 		family == FAMILY_IPV6 ? sizeof(*spkt) : sizeof(*spkt) - sizeof(spkt->padding);
@@ -17,13 +17,14 @@ static __always_inline int ctx_replace_packet(struct __sk_buff *skb, struct synp
 		verifier_bound_length(synproxy_packet_finish(spkt, family, csum_complete), max_len);
 
 	if (!bytes || bpf_skb_change_tail(skb, l3 + bytes, 0))
-		return 0;
+		return false;
 	return !bpf_skb_store_bytes(skb, l3, family == FAMILY_IPV6 ? (void *)&spkt->ip6 : &spkt->ip,
 				    bytes, BPF_F_RECOMPUTE_CSUM);
 }
 
 /* Is the checksum at this offset left to the device? Only then does the kernel ignore a change of the payload. */
-static __always_inline int tc_csum_is_offloaded_at(struct __sk_buff *skb, __u32 offset, __u16 check)
+static __always_inline bool tc_csum_is_offloaded_at(struct __sk_buff *skb, __u32 offset,
+						    __u16 check)
 {
 	__u16 changed = check;
 
@@ -37,15 +38,15 @@ static __always_inline int tc_csum_is_offloaded_at(struct __sk_buff *skb, __u32 
  * As ctx_csum_is_complete(), of the packet whose header is in the draft, but exact: the draft replaces the packet,
  * and no device would finish a checksum that only looked offloaded.
  */
-static __always_inline int ctx_synproxy_csum_is_complete(struct __sk_buff *skb,
-							 struct synproxy_packet *spkt, __u32 family,
-							 struct parsed_headers *hdrs)
+static __always_inline bool ctx_synproxy_csum_is_complete(struct __sk_buff *skb,
+							  struct synproxy_packet *spkt,
+							  __u32 family, struct parsed_headers *hdrs)
 {
 	__u64 sum = bpf_htons(hdrs->ip_bytes - (hdrs->l4 - hdrs->l3)) + bpf_htons(IPPROTO_TCP);
 	__u16 check = 0;
 
 	if (skb->gso_size || bpf_skb_load_bytes(skb, hdrs->l4 + 16, &check, sizeof(check)))
-		return 0;
+		return false;
 	if (family == FAMILY_IPV6)
 		sum += csum_address(addr_from_in6(&spkt->ip6.saddr)) +
 		       csum_address(addr_from_in6(&spkt->ip6.daddr));

@@ -165,18 +165,18 @@ static __always_inline void tc_nat_l4(struct __sk_buff *skb, struct packet *pkt)
  * does by the flags below, so there must be nothing that it has still to change in the packet. 0: there is no
  * room.
  */
-static __always_inline int tc_encap_ipip(struct __sk_buff *skb, void *ip, struct tunnel *tunnel,
-					 struct next_hop *hop, __u32 family)
+static __always_inline bool tc_encap_ipip(struct __sk_buff *skb, void *ip, struct tunnel *tunnel,
+					  struct next_hop *hop, __u32 family)
 {
 	struct ipip_header outer;
 	void *frame;
 
 	if (!encap_prepare_ipip(&outer, ip, tunnel, family) ||
 	    bpf_skb_adjust_room(skb, IPIP_HEADER_LEN(family), BPF_ADJ_ROOM_MAC, 0))
-		return 0;
+		return false;
 	frame = (void *)(long)skb->data;
 	if (frame + sizeof(struct ethhdr) + IPIP_HEADER_LEN(family) > (void *)(long)skb->data_end)
-		return 0;
+		return false;
 	eth_write_macs(frame, hop);
 	encap_write_ipip(frame + sizeof(struct ethhdr), &outer, tunnel, family);
 	/* IPv4's header adds nothing to a sum over the whole packet. */
@@ -184,7 +184,7 @@ static __always_inline int tc_encap_ipip(struct __sk_buff *skb, void *ip, struct
 		bpf_csum_update(skb, csum_fold32(outer.word[0] + (__u64)outer.word[1] +
 						 csum_address(&tunnel->source) +
 						 csum_address(&tunnel->address)));
-	return 1;
+	return true;
 }
 
 /*
@@ -351,13 +351,13 @@ static __always_inline void ctx_fnat_update_csum(struct packet *pkt, __u64 addr_
 	*check = pkt->protocol == IPPROTO_UDP && !sum ? 0xffff : sum;
 }
 
-static __always_inline int ctx_encap_ipip(struct __sk_buff *skb, void *ip, struct tunnel *tunnel,
-					  struct next_hop *hop, __u32 family)
+static __always_inline bool ctx_encap_ipip(struct __sk_buff *skb, void *ip, struct tunnel *tunnel,
+					   struct next_hop *hop, __u32 family)
 {
 	return tc_encap_ipip(skb, ip, tunnel, hop, family);
 }
 
-static __always_inline int ctx_encap(struct __sk_buff *skb, __u32 real_idx)
+static __always_inline bool ctx_encap(struct __sk_buff *skb, __u32 real_idx)
 {
 	return tc_encap(skb, real_idx, 0);
 }

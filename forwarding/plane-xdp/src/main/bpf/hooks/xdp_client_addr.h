@@ -53,7 +53,7 @@ __noinline int xdp_write_client_addr(struct xdp_md *ctx, __u32 to)
 }
 
 /* Shortens the frame to so many bytes; 0: it could not be. */
-static __always_inline int xdp_trim_frame(struct xdp_md *ctx, __u32 to)
+static __always_inline bool xdp_trim_frame(struct xdp_md *ctx, __u32 to)
 {
 	__s64 bytes = (void *)(long)ctx->data_end - (void *)(long)ctx->data;
 
@@ -62,16 +62,16 @@ static __always_inline int xdp_trim_frame(struct xdp_md *ctx, __u32 to)
 }
 
 /* 0: there is no room. */
-static __always_inline int xdp_insert_client_addr(struct xdp_md *ctx, struct fnat_request *fnat,
-						  struct client_addr_header *header)
+static __always_inline bool xdp_insert_client_addr(struct xdp_md *ctx, struct fnat_request *fnat,
+						   struct client_addr_header *header)
 {
 	__u16 *check, sum;
 
 	if (!client_addr_patch_headers(ctx, fnat, fnat->addr_method == CLIENT_ADDR_STRIP_PAYLOAD))
-		return 0;
+		return false;
 	check = (void *)(long)ctx->data + fnat_csum_offset(fnat);
 	if ((void *)(check + 1) > (void *)(long)ctx->data_end)
-		return 0;
+		return false;
 	sum = csum_apply_diff(*check, (__u64)header->csum_diff + header->length_csum_diff);
 	if (fnat->protocol != IPPROTO_UDP)
 		*check = sum;

@@ -183,7 +183,8 @@ static __always_inline void xdp_fnat_undo_reply(struct packet *pkt, struct local
 		fnat_rewrite_destination(pkt, local, lport->port);
 		xdp_nat_l4(pkt);
 	}
-	xdp_update_tcp_csum(pkt->ctx, pkt_l4_offset(), fnat_adjust_reply_tcp(pkt->ctx, lport, 1));
+	xdp_update_tcp_csum(pkt->ctx, pkt_l4_offset(),
+			    fnat_adjust_reply_tcp(pkt->ctx, lport, true));
 }
 
 /* A reply to a client of the other family, or why it cannot be sent. */
@@ -204,7 +205,7 @@ static __always_inline __u32 xdp_fnat_xlat_reply(struct xdp_md *ctx, struct devi
 		return verdict;
 	pkt_decrement_ttl(pkt);
 	eth_write_macs(pkt->eth, xlat->macs);
-	xdp_update_tcp_csum(ctx, pkt_l4_offset(), fnat_adjust_reply_tcp(ctx, lport, 0));
+	xdp_update_tcp_csum(ctx, pkt_l4_offset(), fnat_adjust_reply_tcp(ctx, lport, false));
 	if (xdp_xlat(ctx))
 		*action = xdp_send_with_record(ctx, device, 0, xlat->ifindex,
 					       verdict == VERDICT_REPLY ? 0 : RESOLVE_BY_ROUTE,
@@ -268,7 +269,7 @@ static __always_inline int xdp_fnat_reply(struct xdp_md *ctx, __u32 family)
 		stats_count(verdict);
 		return action;
 	}
-	xdp_update_tcp_csum(ctx, pkt_l4_offset(), fnat_adjust_reply_tcp(ctx, lport, 0));
+	xdp_update_tcp_csum(ctx, pkt_l4_offset(), fnat_adjust_reply_tcp(ctx, lport, false));
 	if (!pkt_reload_pointers(&pkt))
 		return XDP_DROP;
 	if (frag_is_first(&pkt))

@@ -6,8 +6,8 @@
 #include "../datapath/synproxy/synproxy.h"
 
 /* Puts the draft in the packet's place; 0: there is no room. */
-static __always_inline int ctx_replace_packet(struct xdp_md *ctx, struct synproxy_packet *spkt,
-					      __u32 family, __u32 l3, int csum_complete)
+static __always_inline bool ctx_replace_packet(struct xdp_md *ctx, struct synproxy_packet *spkt,
+					       __u32 family, __u32 l3, int csum_complete)
 {
 	__u32 max_len =
 		family == FAMILY_IPV6 ? sizeof(*spkt) : sizeof(*spkt) - sizeof(spkt->padding);
@@ -18,16 +18,16 @@ static __always_inline int ctx_replace_packet(struct xdp_md *ctx, struct synprox
 	OPTIMIZER_HIDE_VAR(growth); /* else clang subtracts pointers in 32 bits */
 	l3 &= 0x1f;
 	if (!bytes || bpf_xdp_adjust_tail(ctx, growth + l3 + bytes))
-		return 0;
+		return false;
 	return !bpf_xdp_store_bytes(ctx, l3, family == FAMILY_IPV6 ? (void *)&spkt->ip6 : &spkt->ip,
 				    bytes);
 }
 
-static __always_inline int ctx_synproxy_csum_is_complete(struct xdp_md *ctx,
-							 struct synproxy_packet *spkt, __u32 family,
-							 struct parsed_headers *hdrs)
+static __always_inline bool ctx_synproxy_csum_is_complete(struct xdp_md *ctx,
+							  struct synproxy_packet *spkt,
+							  __u32 family, struct parsed_headers *hdrs)
 {
-	return 1;
+	return true;
 }
 
 static __always_inline void ctx_tail_call(struct xdp_md *ctx, __u32 program)

@@ -13,45 +13,45 @@
 #include "../datapath/packet/udp_checksum.h"
 
 /* The outer header of 20, 24, … 52 bytes; the packet behind it has 28 at least. */
-static __always_inline int xdp_write_encap_header(__u32 *to, void *end, struct encap *encap)
+static __always_inline bool xdp_write_encap_header(__u32 *to, void *end, struct encap *encap)
 {
 	if ((void *)(to + 10) > end)
-		return 0;
+		return false;
 #pragma unroll
 	for (int i = 0; i < 5; i++)
 		to[i] = encap->header[i];
 	if (encap->length <= 20)
-		return 1;
+		return true;
 	if ((void *)to + MAX_ENCAP_LEN > end)
-		return 0;
+		return false;
 #pragma unroll
 	for (int i = 5; i < MAX_ENCAP_LEN / 4; i++) {
 		if (encap->length > i * 4)
 			to[i] = encap->header[i];
 	}
-	return 1;
+	return true;
 }
 
 /* IP in IP of one family: its header, and in front of it these MACs. 0: there is no room. */
-static __always_inline int xdp_encap_ipip(struct xdp_md *ctx, void *ip, struct tunnel *tunnel,
-					  const __u32 *macs, __u32 family)
+static __always_inline bool xdp_encap_ipip(struct xdp_md *ctx, void *ip, struct tunnel *tunnel,
+					   const __u32 *macs, __u32 family)
 {
 	struct ipip_header outer;
 	__u32 *to;
 
 	if (!encap_prepare_ipip(&outer, ip, tunnel, family) ||
 	    bpf_xdp_adjust_head(ctx, -(int)IPIP_HEADER_LEN(family)))
-		return 0;
+		return false;
 	to = (void *)(long)ctx->data;
 	if ((void *)to + sizeof(struct ethhdr) + IPIP_HEADER_LEN(family) >
 	    (void *)(long)ctx->data_end)
-		return 0;
+		return false;
 	to[0] = macs[0];
 	to[1] = macs[1];
 	to[2] = macs[2];
 	*(__u16 *)(to + 3) = bpf_htons(family == FAMILY_IPV6 ? ETH_P_IPV6 : ETH_P_IP);
 	encap_write_ipip((void *)to + sizeof(struct ethhdr), &outer, tunnel, family);
-	return 1;
+	return true;
 }
 
 /* A header in front of the packet, on its way to this real server; 0: it could not be. */
@@ -149,7 +149,7 @@ __noinline int xdp_pass_to_tc(struct xdp_md *ctx, __u32 excess, __u32 ifindex, _
 }
 
 /* Can the driver send the packet back out of the device that it came from? */
-static __always_inline int xdp_can_tx(struct device *device, __u32 ifindex)
+static __always_inline bool xdp_can_tx(struct device *device, __u32 ifindex)
 {
 	return ifindex == device->ifindex && device->flags & DEVICE_TX;
 }
@@ -312,13 +312,13 @@ static __always_inline void ctx_fnat_update_csum(struct packet *pkt, __u64 addr_
 	*check = pkt->protocol == IPPROTO_UDP && !sum ? 0xffff : sum;
 }
 
-static __always_inline int ctx_encap_ipip(struct xdp_md *ctx, void *ip, struct tunnel *tunnel,
-					  struct next_hop *hop, __u32 family)
+static __always_inline bool ctx_encap_ipip(struct xdp_md *ctx, void *ip, struct tunnel *tunnel,
+					   struct next_hop *hop, __u32 family)
 {
 	return xdp_encap_ipip(ctx, ip, tunnel, (const __u32 *)hop, family);
 }
 
-static __always_inline int ctx_encap(struct xdp_md *ctx, __u32 real_idx)
+static __always_inline bool ctx_encap(struct xdp_md *ctx, __u32 real_idx)
 {
 	return xdp_encap(ctx, real_idx);
 }

@@ -62,7 +62,7 @@ static __always_inline void dry_run_set_deleted(__u32 real_idx, __u32 active)
 	e->active = active;
 }
 
-static __always_inline int dry_run_has_deleted(void)
+static __always_inline bool dry_run_has_deleted(void)
 {
 	struct dry_run_deletion *e = dry_run_deletion_scratch();
 

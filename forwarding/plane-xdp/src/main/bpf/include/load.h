@@ -49,7 +49,7 @@ static __always_inline void load_add_shared(struct real_load *load, __s64 active
 		WRITE_ONCE(load->overloaded, 0);
 }
 
-static __always_inline int load_may_defer(struct real_load *load, __s64 connections)
+static __always_inline bool load_may_defer(struct real_load *load, __s64 connections)
 {
 	__u64 upper = READ_ONCE(load->upper_threshold);
 

@@ -20,7 +20,7 @@
 #ifndef DRY_RUN
 #define DRY_RUN 0
 #define dry_run_set_deleted(real_idx, active)
-#define dry_run_has_deleted() 0
+#define dry_run_has_deleted() false
 #define DRY_RUN_EXCLUDE_DELETED(server, connections, others)
 #endif
 
@@ -396,7 +396,7 @@ static __always_inline __u64 cpu_current(void)
 }
 
 /* Processors that were added later share one more row of the totals, by atomics, and have no slots in `owns`. */
-static __always_inline int cpu_is_hot_plugged(__u32 cpu)
+static __always_inline bool cpu_is_hot_plugged(__u32 cpu)
 {
 	return __builtin_expect(cpu > LOAD_TIME_CONST(processor_mask), 0);
 }
@@ -450,19 +450,19 @@ static __always_inline struct traffic *stats_traffic_at(__u64 row, __u64 index)
 	})
 
 /* Counts a packet on the fast path. real_idx: cut to the table's size. */
-static __always_inline int stats_count_fast_packet(__u64 real_idx, __u64 length)
+static __always_inline bool stats_count_fast_packet(__u64 real_idx, __u64 length)
 {
 	return STATS_ADD_PACKET(real_idx, fast_packets, bytes, length);
 }
 
 /* Counts any other packet to a server. */
-static __always_inline int stats_count_in(__u32 real_idx, __u64 length)
+static __always_inline bool stats_count_in(__u32 real_idx, __u64 length)
 {
 	return STATS_ADD_PACKET(MASK_INDEX_reals(real_idx), packets, bytes, length);
 }
 
 /* Counts a packet from a server. */
-static __always_inline int stats_count_out(__u32 real_idx, __u64 length)
+static __always_inline bool stats_count_out(__u32 real_idx, __u64 length)
 {
 	return STATS_ADD_PACKET(MASK_INDEX_reals(real_idx), out_packets, out_bytes, length);
 }

@@ -41,7 +41,7 @@ enum sctp_event {
 };
 
 /* Does the protocol have connection states? UDP has not. */
-static __always_inline int proto_has_states(__u8 protocol)
+static __always_inline bool proto_has_states(__u8 protocol)
 {
 	return protocol != IPPROTO_UDP;
 }
@@ -101,7 +101,7 @@ enum nat_kind {
 	NAT_TUNNEL = 3, /* a header in front instead */
 };
 
-static __always_inline int pkt_is_ipv6(struct packet *pkt)
+static __always_inline bool pkt_is_ipv6(struct packet *pkt)
 {
 	return pkt->family == FAMILY_IPV6;
 }

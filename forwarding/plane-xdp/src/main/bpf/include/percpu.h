@@ -29,7 +29,7 @@ static __always_inline __u32 percpu_tick(void)
 	return bpf_jiffies64();
 }
 
-static __always_inline int percpu_is_busy(struct percpu_slot *pcpu)
+static __always_inline bool percpu_is_busy(struct percpu_slot *pcpu)
 {
 	return pcpu && pcpu->contention >= PERCPU_BUSY_CONTENTION;
 }
@@ -107,7 +107,7 @@ __noinline int percpu_detect_multi_cpu(void)
 	return 0;
 }
 
-static __always_inline int percpu_is_single_cpu(void)
+static __always_inline bool percpu_is_single_cpu(void)
 {
 	return !READ_ONCE(config.multi_cpu);
 }
@@ -121,8 +121,8 @@ static __always_inline __s64 percpu_pending_delta(__u64 pending)
  * Adds to what the slot was seen to hold; 0: it has changed since. Java may have collected it, or a packet may have
  * interrupted a program that Java runs.
  */
-static __always_inline int percpu_add_pending(struct percpu_slot *pcpu, __u64 pending, __u32 id,
-					      __s64 delta)
+static __always_inline bool percpu_add_pending(struct percpu_slot *pcpu, __u64 pending, __u32 id,
+					       __s64 delta)
 {
 	return (pending & PERCPU_ID_MASK) == id &&
 	       __sync_val_compare_and_swap(&pcpu->pending, pending,

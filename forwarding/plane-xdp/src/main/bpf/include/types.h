@@ -9,6 +9,7 @@
 #ifndef SLUICE_TYPES_H
 #define SLUICE_TYPES_H
 
+#include <stdbool.h>
 #include <linux/types.h>
 
 #include "memory_order.h"

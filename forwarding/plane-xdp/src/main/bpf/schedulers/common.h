@@ -66,7 +66,7 @@ static __always_inline __u32 sched_pool_at(__u32 pos)
 
 /* multi_cpu: processors may hold back changes, so that a count may be below zero. */
 static __always_inline void sched_read_candidate(struct sched_candidate *cand, __u32 real_idx,
-						 __u32 policy, int multi_cpu)
+						 __u32 policy, bool multi_cpu)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
 	struct real_load *load = TABLE_AT(loads, real_idx);

@@ -51,11 +51,11 @@ static __always_inline __u32 sched_hash_usable_real(struct hash_search *search, 
 {
 	struct sched_candidate cand;
 
-	sched_read_candidate(&cand, sched_pool_at(search->base + slot), 0, 1);
+	sched_read_candidate(&cand, sched_pool_at(search->base + slot), 0, true);
 	return cand.weight ? cand.real_idx : 0;
 }
 
-static __always_inline int sched_hash_is_lost(struct hash_search *search, __u32 slot)
+static __always_inline bool sched_hash_is_lost(struct hash_search *search, __u32 slot)
 {
 	struct real *real = TABLE_AT(reals, sched_pool_at(search->base + slot));
 

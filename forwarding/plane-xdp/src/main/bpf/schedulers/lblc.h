@@ -18,24 +18,24 @@
 #include "least.h"
 
 /* A server of this service, also one that was removed; overload does not count. */
-static __always_inline int lblc_read_any_member(struct sched_candidate *cand, __u32 real_idx,
-						__u32 service_idx)
+static __always_inline bool lblc_read_any_member(struct sched_candidate *cand, __u32 real_idx,
+						 __u32 service_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
 	struct real_load *load = TABLE_AT(loads, real_idx);
 
 	if (!real || !load || real->service_idx != service_idx)
-		return 0;
+		return false;
 	cand->real_idx = real_idx;
 	cand->weight = READ_ONCE(real->weight);
 	cand->active = clamp_to_zero(READ_ONCE(load->active));
 	cand->inactive = clamp_to_zero(READ_ONCE(load->inactive));
-	return 1;
+	return true;
 }
 
 /* Reads a candidate; 0: the service has no such server now. */
-static __always_inline int lblc_read_member(struct sched_candidate *cand, __u32 real_idx,
-					    __u32 service_idx)
+static __always_inline bool lblc_read_member(struct sched_candidate *cand, __u32 real_idx,
+					     __u32 service_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
 
@@ -89,8 +89,8 @@ __noinline int lblc_has_idle_server(struct sched_request *sched)
 	return search.found;
 }
 
-static __always_inline int lblc_is_overloaded(struct sched_candidate *cand,
-					      struct sched_request *sched)
+static __always_inline bool lblc_is_overloaded(struct sched_candidate *cand,
+					       struct sched_request *sched)
 {
 	return cand->active > cand->weight && lblc_has_idle_server(sched);
 }
@@ -250,8 +250,8 @@ static __always_inline int lblcr_select(struct sched_request *sched, struct lblc
 #define LBLC_SCAN_INTERVAL (3600 * config.half_second)
 
 /* Unused for so long when the table was last looked through? */
-static __always_inline int lblc_is_expired(struct lblc_entry *entry, struct sched_request *sched,
-					   __u32 expiration)
+static __always_inline bool lblc_is_expired(struct lblc_entry *entry, struct sched_request *sched,
+					    __u32 expiration)
 {
 	__u32 period = LBLC_SCAN_INTERVAL;
 	__u32 last_scan =
@@ -266,7 +266,8 @@ __noinline int sched_lblc(struct sched_request *sched)
 	struct lblc_key key;
 	struct sched_candidate cand = {};
 	struct lblc_entry *entry;
-	__u32 replicated, expiration;
+	bool replicated;
+	__u32 expiration;
 	int real_idx;
 
 	if (!sched)

@@ -82,7 +82,7 @@ static __always_inline __u64 sched_least_cost(struct sched_candidate *cand, __u3
 }
 
 /* The next line of servers; 0 when the list has ended. */
-static __always_inline int sched_least_scan_inline(struct least_search *search, int multi_cpu)
+static __always_inline bool sched_least_scan_inline(struct least_search *search, bool multi_cpu)
 {
 #pragma nounroll
 	for (int i = 0; i < POOL_LINE; i++) {
@@ -90,7 +90,7 @@ static __always_inline int sched_least_scan_inline(struct least_search *search, 
 		__u64 cost, weight;
 
 		if (search->pos >= search->end)
-			return 0;
+			return false;
 		sched_read_candidate(&cand, sched_pool_at(search->pos), search->policy, multi_cpu);
 		search->pos++;
 		if (!cand.weight)
@@ -109,15 +109,15 @@ static __always_inline int sched_least_scan_inline(struct least_search *search, 
 		search->cost = cost;
 		search->weight = weight;
 	}
-	return 1;
+	return true;
 }
 
 __noinline int sched_least_scan_line(struct least_search *search)
 {
-	return search && sched_least_scan_inline(search, 1);
+	return search && sched_least_scan_inline(search, true);
 }
 
-static __always_inline int sched_compares_conns(__u32 policy)
+static __always_inline bool sched_compares_conns(__u32 policy)
 {
 	return (policy & POLICY_MASK) >= POLICY_LC && (policy & POLICY_MASK) <= POLICY_NQ;
 }
@@ -224,7 +224,7 @@ __noinline int sched_least_small(struct sched_request *sched)
 
 	if (!search)
 		return -VERDICT_BROKEN;
-	sched_least_scan_inline(search, 0);
+	sched_least_scan_inline(search, false);
 	return search->best_idx ? (int)search->best_idx : -VERDICT_NO_SERVER;
 }
 
@@ -240,7 +240,7 @@ __noinline int sched_wlc_small(struct sched_request *sched)
 		struct sched_candidate cand;
 		__s64 better;
 
-		sched_read_candidate(&cand, sched_pool_at(sched->base + i), 0, 1);
+		sched_read_candidate(&cand, sched_pool_at(sched->base + i), 0, true);
 		better = (__s64)(sched_overhead(&cand) * best_weight - best_cost * cand.weight) >>
 			 63;
 		OPTIMIZER_HIDE_VAR(better);

@@ -29,7 +29,7 @@ __noinline int sched_rr_scan_line(struct rr_search *search)
 
 		if (search->pos >= search->count)
 			return 0;
-		sched_read_candidate(&cand, sched_pool_at(search->base + search->pos), 0, 1);
+		sched_read_candidate(&cand, sched_pool_at(search->base + search->pos), 0, true);
 		search->pos++;
 		if (cand.weight && cand.weight >= search->level) {
 			search->found_idx = cand.real_idx;

@@ -31,7 +31,7 @@ __noinline int sched_twos_scan_line(struct twos_draw *draw)
 
 		if (draw->pos >= draw->end)
 			return 0;
-		sched_read_candidate(&cand, sched_pool_at(draw->pos), 0, 1);
+		sched_read_candidate(&cand, sched_pool_at(draw->pos), 0, true);
 		draw->pos++;
 		if (!cand.weight)
 			continue;

@@ -91,7 +91,7 @@ static __always_inline __u32 client_addr_seq_delta(struct local_port *lport,
 						   struct fnat_request *fnat)
 {
 	/* A reset has to meet the number that the server expects; it may be about a connection before this one. */
-	int before_header =
+	bool before_header =
 		fnat->event == EV_SYN || (fnat->event == EV_RST && !delivery_is_sent(lport) &&
 					  fnat->seq == lport->first_seq);
 
@@ -125,7 +125,7 @@ static __always_inline void client_addr_on_sent(struct fnat_request *fnat)
 		delivery_mark_sent(lport);
 }
 
-static __always_inline int client_addr_was_sent(struct fnat_request *fnat)
+static __always_inline bool client_addr_was_sent(struct fnat_request *fnat)
 {
 	struct local_port *lport = TABLE_AT(local_ports, fnat->lport_slot);
 
@@ -273,13 +273,13 @@ __noinline int client_addr_patch_headers(CTX_TYPE *ctx, struct fnat_request *fna
 }
 
 /* Writes what goes into this packet to client_addr_header_scratch(); 0: it is not known. */
-static __always_inline int client_addr_prepare_header(struct fnat_request *fnat,
-						      struct client_addr_header *header)
+static __always_inline bool client_addr_prepare_header(struct fnat_request *fnat,
+						       struct client_addr_header *header)
 {
 	if (fnat->addr_method != CLIENT_ADDR_STRIP_PAYLOAD)
 		return client_addr_build_header(fnat, fnat->addr_method);
 	__builtin_memset(header, 0, sizeof(*header));
-	return 1;
+	return true;
 }
 
 /*
@@ -310,13 +310,13 @@ static __always_inline __u32 fnat_csum_offset(struct fnat_request *fnat)
 }
 
 /* Is it the first fragment of a packet? The others could not move behind a header. */
-static __always_inline int fnat_is_fragmented(CTX_TYPE *ctx, struct fnat_request *fnat)
+static __always_inline bool fnat_is_fragmented(CTX_TYPE *ctx, struct fnat_request *fnat)
 {
 	void *data = (void *)(long)ctx->data, *end = (void *)(long)ctx->data_end;
 	struct iphdr *ip = data + (fnat->l3 & 0x1f);
 
 	if ((void *)(ip + 1) > end)
-		return 1;
+		return true;
 	return ip->version == 6 ? fnat->frag_id : ip->frag_off & bpf_htons(IP_MORE_FRAGMENTS);
 }
 

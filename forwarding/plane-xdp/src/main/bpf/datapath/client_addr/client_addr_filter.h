@@ -21,12 +21,12 @@
 #include "client_addr_options.h"
 
 /* A later fragment of IPv4 that could overwrite the TCP header (RFC 1858). IPv6 forbids overlaps (RFC 8200, 4.5). */
-static __always_inline int client_addr_frag_overlaps_tcp(CTX_TYPE *ctx, struct fnat_request *fnat)
+static __always_inline bool client_addr_frag_overlaps_tcp(CTX_TYPE *ctx, struct fnat_request *fnat)
 {
 	struct iphdr *ip = (void *)(long)ctx->data + (fnat->l3 & 0x1f);
 
 	if ((void *)(ip + 1) > (void *)(long)ctx->data_end)
-		return 1;
+		return true;
 	return ip->version == 4 && ip->protocol == IPPROTO_TCP &&
 	       (bpf_ntohs(ip->frag_off) & IP_OFFSET_BITS) * 8 < MAX_TCP_HEADER_LEN;
 }
@@ -36,8 +36,8 @@ static __always_inline int client_addr_frag_overlaps_tcp(CTX_TYPE *ctx, struct f
  * would complete the handshake, and no SYN-ACK would ever say where the stream begins. Without it the server repeats
  * its SYN-ACK.
  */
-static __always_inline int client_addr_missed_synack(struct local_port *lport,
-						     struct fnat_request *fnat)
+static __always_inline bool client_addr_missed_synack(struct local_port *lport,
+						      struct fnat_request *fnat)
 {
 	return delivery_state(lport) == DELIVERY_UNCONFIRMED && lport->header_len &&
 	       lport_get_state(lport) == LPORT_OPEN && fnat->event != EV_SYN &&
@@ -48,8 +48,8 @@ static __always_inline int client_addr_missed_synack(struct local_port *lport,
  * Until its SYN-ACK, the server may still have the connection of the port's last client. It would take these data for
  * that client's, as it reads the option only once. Behind a PROXY header client_addr_choose_method() removes them.
  */
-static __always_inline int client_addr_is_early_for_toa(struct local_port *lport,
-							struct fnat_request *fnat)
+static __always_inline bool client_addr_is_early_for_toa(struct local_port *lport,
+							 struct fnat_request *fnat)
 {
 	return delivery_method(lport) == CLIENT_ADDR_TOA &&
 	       lport_get_state(lport) == LPORT_UNANSWERED && fnat->ip_bytes > fnat->header_len &&

@@ -27,12 +27,12 @@
 #define FOUR_NOPS 0x01010101
 
 /* Does the segment have no options, or only timestamps? */
-static __always_inline int tcp_has_common_options(struct tcphdr *tcp, void *end)
+static __always_inline bool tcp_has_common_options(struct tcphdr *tcp, void *end)
 {
 	__u32 *option = (__u32 *)(tcp + 1);
 
 	if ((void *)option > end)
-		return 0;
+		return false;
 	return tcp->doff == 5 || (tcp->doff == 8 && (void *)(option + 1) <= end &&
 				  *option == bpf_htonl(TCP_ALIGNED_TIMESTAMPS));
 }

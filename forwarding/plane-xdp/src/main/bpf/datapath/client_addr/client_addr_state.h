@@ -51,7 +51,7 @@ static __always_inline __u32 delivery_method(const struct local_port *lport)
 }
 
 /* UNCONFIRMED, DUE or SENT. */
-static __always_inline int delivery_is_unacked(const struct local_port *lport)
+static __always_inline bool delivery_is_unacked(const struct local_port *lport)
 {
 	return lport->addr_unacked;
 }
@@ -63,7 +63,7 @@ static __always_inline int delivery_is_finished(const struct local_port *lport)
 }
 
 /* SENT, or DONE after that. */
-static __always_inline int delivery_is_sent(const struct local_port *lport)
+static __always_inline bool delivery_is_sent(const struct local_port *lport)
 {
 	return lport->addr_sent;
 }
@@ -139,7 +139,8 @@ static __always_inline void delivery_finish(struct local_port *lport)
  * The server expects this byte next, as the client counts. has_socket: the segment has data or a FIN; a half-open
  * connection sends empty ACKs, too.
  */
-static __always_inline void delivery_on_ack(struct local_port *lport, __u32 ack_seq, int has_socket)
+static __always_inline void delivery_on_ack(struct local_port *lport, __u32 ack_seq,
+					    bool has_socket)
 {
 	__u32 missing = lport->first_seq - ack_seq;
 

@@ -55,14 +55,14 @@ static __always_inline __u64 conn_filter_overflow_bits(__u64 hash)
 	       1ULL << (more >> 28 & 63);
 }
 
-static __always_inline int conn_filter_test(__u64 hash, __u64 bits)
+static __always_inline bool conn_filter_test(__u64 hash, __u64 bits)
 {
 	__u64 *word = conn_filter_word(hash, READ_ONCE(config.active_filter));
 
 	return !word || (READ_ONCE(*word) & bits) == bits;
 }
 
-static __always_inline int conn_filter_may_contain(__u64 hash)
+static __always_inline bool conn_filter_may_contain(__u64 hash)
 {
 	return conn_filter_test(hash, conn_filter_bits(hash));
 }

@@ -37,7 +37,7 @@ __noinline int conn_find_promoted(struct conn_request *req)
 	conn = conn_find(TABLE_MAIN, &req->flow, &meta);
 	if (!conn || !conn_is_usable(conn, meta, req->event, req->flow.now))
 		return -VERDICT_NO_CONNECTION;
-	conn_update_state(conn, meta, req->event, req->flow.now, 1, req->side);
+	conn_update_state(conn, meta, req->event, req->flow.now, true, req->side);
 	return meta & REAL_MASK;
 }
 
@@ -75,10 +75,10 @@ static __always_inline __u32 verdict_from_error(int code)
 }
 
 /* Do the service's connections end when their server is removed? Else their packets are dropped. */
-static __always_inline int svc_expires_lost_conns(__u32 flags)
+static __always_inline bool svc_expires_lost_conns(__u32 flags)
 {
 	if (flags & (SERVICE_LOST_RESET | SERVICE_LOST_RESCHEDULE))
-		return 1;
+		return true;
 	return !(flags & SERVICE_LOST_DROP) && config.knobs & KNOB_EXPIRE_NODEST;
 }
 
@@ -86,7 +86,7 @@ static __always_inline int svc_expires_lost_conns(__u32 flags)
  * Does the connection stay with a server that is lost or removed, whatever its service says? A director that awaits
  * connections may have been cut off, and is trying its servers again.
  */
-static __always_inline int conn_survives_lost_server(struct conn_request *req)
+static __always_inline bool conn_survives_lost_server(struct conn_request *req)
 {
 	return config.knobs & KNOB_AWAITING_SYNC && proto_has_states(req->protocol) &&
 	       req->event != EV_SYN && req->event != EV_INIT;
@@ -131,8 +131,8 @@ __noinline int conn_handle_lost_server(struct conn_request *req)
  * same time, and the client may accept that. With many ports, a SYN on an established entry may be a second connection
  * from the same client port, and another server would reset the first.
  */
-static __always_inline int conn_syn_stays_in_drain(struct conn_request *req, struct real *real,
-						   __u32 meta)
+static __always_inline bool conn_syn_stays_in_drain(struct conn_request *req, struct real *real,
+						    __u32 meta)
 {
 	return req->event == EV_SYN && real_is_drained(real) && state_is_active(conn_state(meta)) &&
 	       (state_is_half_open(conn_state(meta)) ||
@@ -143,8 +143,8 @@ static __always_inline int conn_syn_stays_in_drain(struct conn_request *req, str
  * With NAT the server's SYN-ACK may have gone to the director whose connections are awaited. The client has then
  * repeated its SYN there, and got another server. A handshake that is only slow goes on after the next SYN-ACK.
  */
-static __always_inline int conn_is_stale_handshake(struct conn_request *req, struct conn *conn,
-						   __u32 meta)
+static __always_inline bool conn_is_stale_handshake(struct conn_request *req, struct conn *conn,
+						    __u32 meta)
 {
 	return conn_survives_lost_server(req) && req->side == SIDE_CLIENT &&
 	       conn_state(meta) == ST_SYN_RECV &&
@@ -156,8 +156,8 @@ static __always_inline int conn_is_stale_handshake(struct conn_request *req, str
  * local port. The segments of both sides would renew the closed entry, which would then look newer than that
  * director's copy.
  */
-static __always_inline int conn_is_stale_closed(struct conn_request *req, struct conn *conn,
-						__u32 meta)
+static __always_inline bool conn_is_stale_closed(struct conn_request *req, struct conn *conn,
+						 __u32 meta)
 {
 	return (conn_state(meta) == ST_TIME_WAIT || conn_state(meta) == ST_CLOSE) &&
 	       req->event != EV_SYN &&
@@ -169,17 +169,17 @@ static __always_inline int conn_is_stale_closed(struct conn_request *req, struct
  * A client's packet of a usable entry, whose server stays; 0: it is to be dropped, and nothing has changed. The
  * caller calls conn_promote() if req->should_promote is set.
  */
-static __always_inline int conn_update_on_request(struct conn_request *req, enum conn_table table,
-						  struct conn *conn, __u32 meta, struct real *real)
+static __always_inline bool conn_update_on_request(struct conn_request *req, enum conn_table table,
+						   struct conn *conn, __u32 meta, struct real *real)
 {
 	req->side = real_client_side(real);
 	if ((table == TABLE_EMBRYONIC && conn_is_stale_handshake(req, conn, meta)) ||
 	    conn_is_stale_closed(req, conn, meta))
-		return 0;
+		return false;
 	/* A repeated SYN is to get the same cookie again, and would go to the server from CLOSE. */
 	if (req->event == EV_RST && conn_state(meta) == ST_TIME_WAIT &&
 	    synproxy_is_active(real->service_idx))
-		return 1;
+		return true;
 	/* After a takeover, a FIN may be the first segment that follows a record. Only the main table's ends are shared. */
 	req->should_promote = table == TABLE_EMBRYONIC &&
 			      (state_is_new_established(conn_next_state(
@@ -192,7 +192,7 @@ static __always_inline int conn_update_on_request(struct conn_request *req, enum
 	if (config.features & FEATURE_REDISPATCH && state_is_half_open(conn_state(meta)) &&
 	    req->event == EV_ACK && handshake_stats_has_pending(meta & REAL_MASK))
 		handshake_stats_on_completion(meta & REAL_MASK, req->flow.now);
-	return 1;
+	return true;
 }
 
 /*
@@ -231,14 +231,14 @@ __noinline int synproxy_should_check_ack(struct conn_request *req, __u32 state, 
  * May a peer be about to send the connection of this segment? Not if a hash finds its server again, and it has no
  * local port. With many ports, the segment may also answer a call that somebody has made under the virtual address.
  */
-static __always_inline int sync_may_deliver_conn(struct conn_request *req, struct service *service)
+static __always_inline bool sync_may_deliver_conn(struct conn_request *req, struct service *service)
 {
 	if (!sync_is_enabled() || req->protocol != IPPROTO_TCP || migrate_in_progress())
-		return 0;
+		return false;
 	if (config.knobs & KNOB_SLOPPY_TCP && sched_is_deterministic(service) &&
 	    !real_is_fnat(sched_pool_at(
 		    SERVICE_RING(service, READ_ONCE(service->active_ring) & 1)->base)))
-		return 0;
+		return false;
 	return !(config.features & FEATURE_KERNEL_CT &&
 		 (!service->port || config.features & FEATURE_FTP));
 }

@@ -41,12 +41,12 @@ ARRAY_MAP(log_losses, struct log_loss, LOG_LOSS_ROWS, BPF_F_MMAPABLE);
 
 _Static_assert(LOG_RING_BYTES % LOG_SLOT_BYTES == 0, "no record may wrap around");
 
-static __always_inline int connlog_is_enabled(void)
+static __always_inline bool connlog_is_enabled(void)
 {
 	return !DRY_RUN && unlikely(config.features & FEATURE_LOG);
 }
 
-static __always_inline int connlog_covers_service(__u32 service_idx)
+static __always_inline bool connlog_covers_service(__u32 service_idx)
 {
 	struct service *service = TABLE_AT(services, service_idx);
 
@@ -142,7 +142,7 @@ static __always_inline __u32 connlog_visible_lport(struct local_port *lport)
 							       : 0;
 }
 
-static __always_inline int state_is_handshake(__u32 state)
+static __always_inline bool state_is_handshake(__u32 state)
 {
 	return state_is_half_open(state) ||
 	       (state >= ST_SCTP_INIT1 && state <= ST_SCTP_COOKIE_ECHOED);
@@ -167,7 +167,7 @@ __noinline int connlog_inspect_old_entry(struct conn_request *req)
 }
 
 /* Is the new entry a new connection? Not if sloppy_tcp picks up one that began at another director. */
-static __always_inline int connlog_is_new_conn(struct conn_request *req, struct service *service)
+static __always_inline bool connlog_is_new_conn(struct conn_request *req, struct service *service)
 {
 	return !proto_has_states(req->protocol) || req->event == EV_SYN || req->event == EV_INIT ||
 	       req->rescheduled || synproxy_is_verified(&req->flow) ||
@@ -196,7 +196,7 @@ __noinline int connlog_read_vip(CTX_TYPE *ctx, struct log_pending *pending, __u3
 }
 
 /* Will the packet get a local port? */
-static __always_inline int connlog_needs_lport(__u32 real_idx)
+static __always_inline bool connlog_needs_lport(__u32 real_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
 

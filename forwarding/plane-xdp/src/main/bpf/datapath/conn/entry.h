@@ -59,7 +59,7 @@ static __always_inline int conn_is_expired(__u32 meta, __u32 age)
 	return age > config.timeout[conn_state(meta)];
 }
 
-static __always_inline int state_is_template(__u32 state)
+static __always_inline bool state_is_template(__u32 state)
 {
 	return (state & STATE_MASK & ~1U) == ST_TEMPLATE;
 }

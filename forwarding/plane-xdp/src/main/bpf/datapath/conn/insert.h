@@ -221,8 +221,8 @@ struct conn_victim {
 };
 
 /* The best way of the flow's two sets from `choice` on; 0: there are no such sets. */
-static __always_inline int conn_choose_victim(struct conn_victim *victim, enum conn_table table,
-					      struct flow *flow, __u32 choice, int may_overflow)
+static __always_inline bool conn_choose_victim(struct conn_victim *victim, enum conn_table table,
+					       struct flow *flow, __u32 choice, bool may_overflow)
 {
 	__u32 first_idx = conn_set_index(table, flow->hash, choice);
 	__u32 second_idx = conn_set_index(table, flow->hash, choice + 1);
@@ -231,7 +231,7 @@ static __always_inline int conn_choose_victim(struct conn_victim *victim, enum c
 	__u64 best;
 
 	if (!first || !second)
-		return 0;
+		return false;
 	/*
 	 * The second set lies elsewhere in memory, so it is only looked at when the first one fills; a little
 	 * later where there is another way out.
@@ -250,7 +250,7 @@ static __always_inline int conn_choose_victim(struct conn_victim *victim, enum c
 	victim->way = best >> 1 & (WAYS - 1);
 	victim->conn = best & 1 ? &second->way[victim->way] : &first->way[victim->way];
 	victim->set = best & 1 ? second_idx : first_idx;
-	return 1;
+	return true;
 }
 
 /* The first free way of a set of the main table: way + 1; 0: it is full. */
@@ -318,14 +318,14 @@ static __always_inline void conn_choose_overflow(struct conn_victim *victim, str
 }
 
 /* Takes a way for the flow; 1, or 0 when others took the victim each time. */
-static __always_inline int conn_insert_into(enum conn_table table, struct flow *flow,
-					    __u32 real_idx, __u32 state)
+static __always_inline bool conn_insert_into(enum conn_table table, struct flow *flow,
+					     __u32 real_idx, __u32 state)
 {
-	int may_overflow = table == TABLE_MAIN && !(state & INSERT_NO_OVERFLOW);
+	bool may_overflow = table == TABLE_MAIN && !(state & INSERT_NO_OVERFLOW);
 	__u32 choice = table == TABLE_MAIN ? 0 : embryo_choose_group(flow->hash);
 
 	if (DRY_RUN)
-		return 1;
+		return true;
 	for (int attempt = 0; attempt < 4; attempt++) {
 		struct conn_victim victim;
 		__u64 old_key;
@@ -333,11 +333,11 @@ static __always_inline int conn_insert_into(enum conn_table table, struct flow *
 
 		OPTIMIZER_HIDE_VAR(attempt); /* else clang counts otherwise, and the verifier sees no end */
 		if (!conn_choose_victim(&victim, table, flow, choice, may_overflow))
-			return 0;
+			return false;
 		if (victim.class > 1 && may_overflow)
 			conn_choose_overflow(&victim, flow);
 		if (victim.class > 1 && state & INSERT_NO_EVICT)
-			return 0;
+			return false;
 		old_key = READ_ONCE(victim.conn->key);
 		/* Locked, or another one has just taken the free way. */
 		if (old_key & KEY_LOCK || (old_key && !victim.class))
@@ -366,9 +366,9 @@ static __always_inline int conn_insert_into(enum conn_table table, struct flow *
 		STORE_RELEASE(victim.conn->key, flow->key);
 		if (table == TABLE_MAIN && (state & STATE_MASK) != ST_UDP_NEW)
 			sync_flag_change(victim.conn, state & INSERT_FROM_PEER);
-		return 1;
+		return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Functions that are not static are verified once, by themselves, so their argument may be null. */

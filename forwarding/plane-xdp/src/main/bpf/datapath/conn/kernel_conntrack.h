@@ -37,29 +37,29 @@ static __always_inline struct kernel_ct_query *kernel_ct_query_scratch(void)
 }
 
 /* Is the packet the kernel's, or is that still to be asked? */
-static __always_inline int kernel_ct_is_reply_or_unknown(__u64 flow_key)
+static __always_inline bool kernel_ct_is_reply_or_unknown(__u64 flow_key)
 {
 	struct kernel_ct_query *query = kernel_ct_query_scratch();
 
 	if (!query)
-		return 0;
+		return false;
 	if (query->flow_key != flow_key)
-		return 1;
+		return true;
 	if (!query->is_reply)
 		query->flow_key = 0;
 	return query->is_reply;
 }
 
 /* Writes the question; 0: it has been answered. */
-static __always_inline int kernel_ct_prepare_query(struct packet *pkt, __u64 flow_key)
+static __always_inline bool kernel_ct_prepare_query(struct packet *pkt, __u64 flow_key)
 {
 	struct kernel_ct_query *query = kernel_ct_query_scratch();
 
 	if (!query)
-		return 0;
+		return false;
 	if (query->flow_key == flow_key) {
 		query->flow_key = 0;
-		return 0;
+		return false;
 	}
 	query->flow_key = flow_key;
 	query->is_reply = 0;
@@ -79,7 +79,7 @@ static __always_inline int kernel_ct_prepare_query(struct packet *pkt, __u64 flo
 		query->tuple.ipv4.sport = pkt->source_port;
 		query->tuple.ipv4.dport = pkt->destination_port;
 	}
-	return 1;
+	return true;
 }
 
 #endif

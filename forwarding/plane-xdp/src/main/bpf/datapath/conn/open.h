@@ -30,7 +30,7 @@
  * dropped: it is sent again, and may have its entry then. A refusal would end the connection, and so would
  * a server that does not know it.
  */
-static __always_inline int migrate_in_progress(void)
+static __always_inline bool migrate_in_progress(void)
 {
 	__u64 from = config.await_sync_from;
 
@@ -39,7 +39,7 @@ static __always_inline int migrate_in_progress(void)
 }
 
 /* Is a packet that opens a connection certainly without an entry in the main table? Mostly it is. */
-static __always_inline int conn_is_surely_new_inline(struct flow *flow, __u32 event)
+static __always_inline bool conn_is_surely_new_inline(struct flow *flow, __u32 event)
 {
 	return (event == EV_SYN || event == EV_INIT) && !conn_filter_may_contain(flow->hash);
 }
@@ -51,7 +51,7 @@ __noinline int conn_is_surely_new(struct flow *flow, __u32 event)
 }
 
 /* Does the service answer each SYN without an entry by a cookie? */
-static __always_inline int synproxy_is_active(__u32 service_idx)
+static __always_inline bool synproxy_is_active(__u32 service_idx)
 {
 	struct service *service = TABLE_AT(services, service_idx);
 
@@ -64,7 +64,7 @@ static __always_inline int synproxy_is_active(__u32 service_idx)
  * conn_is_surely_new().
  */
 static __always_inline int conn_recheck_locked(enum conn_table table, struct conn_request *req,
-					       int absent)
+					       bool absent)
 {
 	struct conn *conn;
 	__u32 meta;
@@ -104,7 +104,7 @@ __noinline int conn_collides(struct conn_request *req, __u32 real_idx)
 }
 
 /* A packet that may open a TCP connection, or one of SCTP. */
-static __always_inline int conn_event_may_open(__u32 event)
+static __always_inline bool conn_event_may_open(__u32 event)
 {
 	if (event >= EV_SCTP)
 		return event == EV_INIT || (event != EV_ABORT && config.knobs & KNOB_SLOPPY_SCTP &&
@@ -114,7 +114,7 @@ static __always_inline int conn_event_may_open(__u32 event)
 }
 
 /* The ACK of a client whose SYN was not remembered, or may not have been (flood.h). */
-static __always_inline int conn_is_stateless_ack(struct conn_request *req, struct service *service)
+static __always_inline bool conn_is_stateless_ack(struct conn_request *req, struct service *service)
 {
 	return req->event == EV_ACK && proto_has_states(req->protocol) &&
 	       (service->flags & SERVICE_SYNPROXY ||
@@ -189,7 +189,7 @@ __noinline int ratelimit_admit_service(struct service *service, __u32 service_id
 }
 
 /* Is the packet an answer, or still to be asked about? conntrack knows TCP and UDP. */
-static __always_inline int kernel_ct_may_own(struct conn_request *req)
+static __always_inline bool kernel_ct_may_own(struct conn_request *req)
 {
 	return config.features & FEATURE_KERNEL_CT && (req->event != EV_SYN || req->is_syn_ack) &&
 	       req->event < EV_SCTP && !req->from_icmp &&
@@ -206,12 +206,12 @@ static __always_inline void synproxy_count_half_open(__u32 service_idx, int delt
 }
 
 /* Is the packet for the SYN proxy, before it may open a connection? */
-static __always_inline int synproxy_needs_challenge(struct conn_request *req,
-						    struct service *service)
+static __always_inline bool synproxy_needs_challenge(struct conn_request *req,
+						     struct service *service)
 {
 	if (synproxy_is_verified(&req->flow)) {
 		synproxy_count_half_open(req->flow.service_idx, -1);
-		return 0;
+		return false;
 	}
 	if (req->event == EV_SYN)
 		synproxy_count_half_open(req->flow.service_idx, 1);
@@ -273,7 +273,8 @@ __noinline int conn_open(struct conn_request *req)
 	struct conn_lock *lock;
 	struct service *service;
 	__u32 real_idx, state;
-	int result, created, absent;
+	int result;
+	bool created, absent;
 
 	if (!req)
 		return -VERDICT_BROKEN;

@@ -40,20 +40,20 @@ static __always_inline int rehash_locate(__u32 set, __u64 hash)
 }
 
 /* The flow that an entry is of; 0: its service is gone. */
-static __always_inline int rehash_flow_init(struct flow *flow, __u64 key, __u32 set, __u32 way)
+static __always_inline bool rehash_flow_init(struct flow *flow, __u64 key, __u32 set, __u32 way)
 {
 	__u32 service_idx = key >> SERVICE_SHIFT;
 	struct service *service = TABLE_AT(services, service_idx);
 	struct client_set *clients = TABLE_AT(clients6, set);
 
 	if (!service || !clients)
-		return 0;
+		return false;
 	flow->family = service->family;
 	flow->client = clients->way[way & (WAYS - 1)];
 	flow->key = key;
 	flow->now = clock_now();
 	flow_set_service(flow, service_idx);
-	return 1;
+	return true;
 }
 
 /* The copy is there: what happened to the entry meanwhile counts. */

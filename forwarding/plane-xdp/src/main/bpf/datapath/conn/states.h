@@ -110,7 +110,7 @@ static __always_inline __u32 state_next(__u32 side, __u32 state, __u32 event)
 }
 
 /* Established, but without a packet since `half_second`. */
-static __always_inline int state_is_new_established(__u32 state)
+static __always_inline bool state_is_new_established(__u32 state)
 {
 	return state == ST_ESTABLISHED_NEW || state == ST_SCTP_ESTABLISHED_NEW;
 }
@@ -128,7 +128,7 @@ static __always_inline __u32 real_client_side(struct real *real)
 }
 
 /* An FTP login must follow its client's persistence entry, as its data connections do. A drain may have moved that. */
-static __always_inline int svc_is_ftp(__u32 service_idx)
+static __always_inline bool svc_is_ftp(__u32 service_idx)
 {
 	struct service *service = TABLE_AT(services, service_idx);
 
@@ -136,29 +136,29 @@ static __always_inline int svc_is_ftp(__u32 service_idx)
 }
 
 /* Is a SYN, or an INIT, on this entry a new connection? docs/development/ipvs.md#reused-ports */
-static __always_inline int conn_is_reusable(__u32 meta, __u32 event)
+static __always_inline bool conn_is_reusable(__u32 meta, __u32 event)
 {
 	__u32 state = conn_state(meta), real_idx = meta & REAL_MASK, mode;
 	struct real *real;
 
 	if ((event != EV_SYN && event != EV_INIT) || state_is_active(state))
-		return 0;
+		return false;
 	mode = config.conn_reuse_mode;
 	if (mode & 3 && state == ST_TIME_WAIT)
-		return 1;
+		return true;
 	real = TABLE_AT(reals, real_idx);
 	if (!real)
-		return 0;
+		return false;
 	if (state == ST_FIN_WAIT && real_client_side(real) == SIDE_CLIENT_ONLY &&
 	    (mode & 2 || (mode && svc_is_ftp(real->service_idx))))
-		return 1;
+		return true;
 	/* Closed perhaps by a stranger: its server keeps it, but one that is to get no new connections. */
 	if (mode & 3 && (state == ST_CLOSE || state == ST_SCTP_CLOSED))
 		return !real->weight;
 	return config.knobs & KNOB_EXPIRE_NODEST && !real->weight;
 }
 
-static __always_inline int conn_is_usable(struct conn *conn, __u32 meta, __u32 event, __u32 now)
+static __always_inline bool conn_is_usable(struct conn *conn, __u32 meta, __u32 event, __u32 now)
 {
 	return !conn_is_reusable(meta, event) &&
 	       !conn_is_expired(meta, now - READ_ONCE(conn->last_seen));
@@ -171,12 +171,12 @@ static __always_inline __u32 state_confirmed(__u32 state)
 	return state == ST_UDP_NEW ? ST_UDP : ST_ESTABLISHED;
 }
 
-static __always_inline int state_is_half_open(__u32 state)
+static __always_inline bool state_is_half_open(__u32 state)
 {
 	return state == ST_SYN_RECV || state == ST_SYNACK;
 }
 
-static __always_inline int svc_has_redispatch(__u32 service_idx)
+static __always_inline bool svc_has_redispatch(__u32 service_idx)
 {
 	struct service *service = TABLE_AT(services, service_idx);
 
@@ -201,7 +201,7 @@ static __always_inline __u32 conn_next_state(struct conn *conn, __u32 side, __u3
 
 /* A packet of an existing connection: updates its state and time. */
 static __always_inline void conn_update_state(struct conn *conn, __u32 meta, __u32 event, __u32 now,
-					      int has_states, __u32 side)
+					      bool has_states, __u32 side)
 {
 	__u32 state = conn_state(meta);
 	__u32 next = has_states ? conn_next_state(conn, side, state, event) : state;
@@ -220,7 +220,7 @@ static __always_inline void conn_update_state(struct conn *conn, __u32 meta, __u
 	if (last_seen != now)
 		WRITE_ONCE(conn->last_seen, now);
 	if (next != state || sync_was_idle(now - last_seen))
-		sync_flag_change(conn, 0);
+		sync_flag_change(conn, false);
 }
 
 #undef NO

@@ -90,8 +90,8 @@ static __always_inline struct conn *conn_find_in_set(struct conn_set *set, __u64
  * Is the entry, which has the flow's key, the flow's? Its client's address says so. Where nobody has
  * written it down there is another one, with another hash, and the key has to do.
  */
-static __always_inline int conn_client_matches(enum conn_table table, const struct address *stored,
-					       struct flow *flow)
+static __always_inline bool conn_client_matches(enum conn_table table, const struct address *stored,
+						struct flow *flow)
 {
 	return addr_equal(stored, &flow->client) ||
 	       (table == TABLE_EMBRYONIC && flow_client_hash6(stored) != (__u32)flow->key);
@@ -107,7 +107,7 @@ static __always_inline __u64 addr_dep_value(const void *address)
 }
 
 /* Does the entry still have this key and generation, so that what was read beside it is its own? */
-static __always_inline int conn_recheck(struct conn *conn, __u64 key, __u32 meta)
+static __always_inline bool conn_recheck(struct conn *conn, __u64 key, __u32 meta)
 {
 	return READ_ONCE(conn->key) == key &&
 	       READ_ONCE(ADDR_DEP(conn, READ_ONCE(conn->key))->meta) >> GENERATION_SHIFT ==
@@ -224,7 +224,7 @@ static __always_inline struct conn *conn_find_primary4(enum conn_table table, st
 
 /* The entry of the flow and its meta, or 0. absent: no filter knows it, so that it is where most are. */
 static __always_inline struct conn *conn_find_hinted(enum conn_table table, struct flow *flow,
-						     __u32 *meta, int absent)
+						     __u32 *meta, bool absent)
 {
 	__u32 choices;
 
@@ -246,7 +246,7 @@ static __always_inline struct conn *conn_find_hinted(enum conn_table table, stru
 /* The flow's entry, when no filter has been asked before; 0: there is none. */
 static __always_inline struct conn *conn_find(enum conn_table table, struct flow *flow, __u32 *meta)
 {
-	return conn_find_hinted(table, flow, meta, 0);
+	return conn_find_hinted(table, flow, meta, false);
 }
 
 /* Another state; nothing happens when somebody else changed the entry meanwhile. */

@@ -47,12 +47,12 @@ enum fast_kind {
 #define PLAIN_IPV6 bpf_htonl(0x86dd6000)
 #define PLAIN_IPV6_MASK bpf_htonl(0xfffff000)
 
-static __always_inline int fast_is_plain_ipv4(void *frame)
+static __always_inline bool fast_is_plain_ipv4(void *frame)
 {
 	return (load_u32(frame + 12) & PLAIN_IPV4_MASK) == PLAIN_IPV4;
 }
 
-static __always_inline int fast_is_plain_ipv6(void *frame)
+static __always_inline bool fast_is_plain_ipv6(void *frame)
 {
 	return (load_u32(frame + 12) & PLAIN_IPV6_MASK) == PLAIN_IPV6;
 }
@@ -109,12 +109,12 @@ static __always_inline enum fast_kind fast_classify_tcp(struct packet *pkt)
 }
 
 /* A datagram without a checksum: NAT adds one, and IPv6 forbids it. */
-static __always_inline int udp_has_no_checksum(struct packet *pkt)
+static __always_inline bool udp_has_no_checksum(struct packet *pkt)
 {
 	return pkt->protocol == IPPROTO_UDP && !((struct udphdr *)pkt->l4)->check;
 }
 
-static __always_inline int fast_is_valid_udp(struct packet *pkt)
+static __always_inline bool fast_is_valid_udp(struct packet *pkt)
 {
 	return pkt->protocol == IPPROTO_UDP &&
 	       pkt->ip_bytes >= fast_ip_header_len(pkt) + sizeof(struct udphdr) &&
@@ -140,7 +140,7 @@ static __always_inline enum fast_kind fast_classify(struct packet *pkt)
 __noinline int fast_flag_change(struct conn *conn)
 {
 	if (conn)
-		sync_flag_change(conn, 0);
+		sync_flag_change(conn, false);
 	return 0;
 }
 
@@ -149,22 +149,22 @@ __noinline int fast_flag_change(struct conn *conn)
  * states are established only after half a second (config.half_second). The time is written eight times a second at
  * most: other processors read the entries beside it.
  */
-static __always_inline int fast_refresh_conn(struct conn *conn, __u32 meta, __u32 now)
+static __always_inline bool fast_refresh_conn(struct conn *conn, __u32 meta, __u32 now)
 {
 	__u32 last_seen = READ_ONCE(conn->last_seen), state;
 
 	if (likely((meta & STATE_MASK << STATE_SHIFT) == ST_ESTABLISHED << STATE_SHIFT &&
 		   now - last_seen <= config.half_second / 4))
-		return 1;
+		return true;
 	state = conn_state(meta);
 	if (state == ST_ESTABLISHED || state == ST_UDP) {
 		if (now - last_seen > config.min_established_timeout)
-			return 0;
+			return false;
 		if (now - last_seen > config.half_second / 4)
 			WRITE_ONCE(conn->last_seen, now);
 		if (unlikely(sync_was_idle(now - last_seen)))
 			fast_flag_change(conn);
-		return 1;
+		return true;
 	}
 	return (state == ST_ESTABLISHED_NEW || state == ST_UDP_NEW) &&
 	       now - last_seen < config.half_second;
@@ -192,13 +192,13 @@ static __always_inline void fast_flow_init(struct flow *flow, struct packet *pkt
 }
 
 /* Can the fast path forward to this server, by this method? Its next hop must be resolved. */
-static __always_inline int fast_can_forward(struct packet *pkt, struct real *real,
-					    struct next_hop *hop, __u32 method)
+static __always_inline bool fast_can_forward(struct packet *pkt, struct real *real,
+					     struct next_hop *hop, __u32 method)
 {
 	if (config.features & NO_FAST_PATH ||
 	    real->flags & (REAL_REMOVED | REAL_BY_ROUTE | REAL_LOST | REAL_FNAT) ||
 	    (method == METHOD_NAT && udp_has_no_checksum(pkt)))
-		return 0;
+		return false;
 	return (hop->flags & CTX_HOP_FLAGS) == HOP_RESOLVED &&
 	       pkt_fits_mtu(pkt, hop->flags >> HOP_MTU_SHIFT);
 }

@@ -16,15 +16,15 @@
 #define REAL_IDX_STATELESS (1U << STATE_SHIFT)
 
 /* Counts a packet to this server. conn: its entry; without one, meta may have REAL_IDX_STATELESS. */
-static __always_inline int fast_count_request(struct conn *conn, __u32 meta, __u64 real_idx,
-					      __u64 bytes)
+static __always_inline bool fast_count_request(struct conn *conn, __u32 meta, __u64 real_idx,
+					       __u64 bytes)
 {
 	if (likely(conn || !(meta & REAL_IDX_STATELESS)))
 		return stats_count_fast_packet(real_idx, bytes);
 	if (!stats_count_in(real_idx, bytes))
-		return 0;
+		return false;
 	stats_count(VERDICT_HASHED);
-	return 1;
+	return true;
 }
 
 /* In a SYN flood: the server that the scheduler names for this client, with REAL_IDX_STATELESS; 0: make an entry. */
@@ -58,7 +58,7 @@ static __always_inline __u32 fast_schedule_stateless(struct service *service, st
  * read are written: conn_request_init() would take a tenth longer.
  */
 static __always_inline __u32 fast_open_conn(struct packet *pkt, __u32 service_idx, __u64 endpoint,
-					    int is_fnat)
+					    bool is_fnat)
 {
 	struct service *service = TABLE_AT(services, service_idx);
 	struct conn_request *req = conn_request_scratch();

@@ -18,7 +18,7 @@
 #include "../fnat/fnat.h"
 
 /* Is the connection past its handshake and header, not closing, and the segment a plain one? */
-static __always_inline int fast_can_adjust_tcp(struct packet *pkt, struct local_port *lport)
+static __always_inline bool fast_can_adjust_tcp(struct packet *pkt, struct local_port *lport)
 {
 	void *end = (void *)(long)((CTX_TYPE *)pkt->ctx)->data_end;
 	struct fnat_source *source = TABLE_AT(sources, lport->real_idx);
@@ -27,13 +27,13 @@ static __always_inline int fast_can_adjust_tcp(struct packet *pkt, struct local_
 	if (pkt->protocol != IPPROTO_TCP || lport->proxied || !delivery_is_finished(lport) ||
 	    lport_either_closed(lport) || lport_get_state(lport) != LPORT_OPEN || !source ||
 	    READ_ONCE(source->addr_method) == CLIENT_ADDR_AS_SOURCE)
-		return 0;
+		return false;
 	return pkt->header_len <= pkt->ip_bytes && tcp_has_common_options(tcp, end) &&
 	       (tcp->doff == 5 || pkt->l4 + 32 <= end);
 }
 
 /* A request also must not look like the server's cookie (server_cookie.h). With TOA, lport_try_enter_fast_path() has to see one. */
-static __always_inline int fast_can_adjust_request(struct packet *pkt, struct local_port *lport)
+static __always_inline bool fast_can_adjust_request(struct packet *pkt, struct local_port *lport)
 {
 	struct tcphdr *tcp = pkt->l4;
 	__u32 difference = bpf_ntohl(tcp->ack_seq) - lport->reply_seq_delta -
@@ -54,7 +54,7 @@ static __always_inline __u64 fast_adjust_word(__u32 *field, __u32 delta)
 
 /* What the sum over the header changes by. */
 static __always_inline __u32 fast_adjust_tcp(struct packet *pkt, struct local_port *lport,
-					     int to_server)
+					     bool to_server)
 {
 	struct tcphdr *tcp = pkt->l4;
 	__u32 *timestamps = pkt->l4 + sizeof(*tcp) + 4;

@@ -60,13 +60,13 @@ static __always_inline void fast_prefetch_for_promotion(void *data, __u32 family
 }
 
 /* The last ACK with direct routing follows the FIN at once, and changes only the time; 0: it is another packet. */
-static __always_inline int fast_refresh_closing_conn(struct conn *conn, __u32 meta, __u32 now)
+static __always_inline bool fast_refresh_closing_conn(struct conn *conn, __u32 meta, __u32 now)
 {
 	if (conn_state(meta) != ST_FIN_WAIT ||
 	    now - READ_ONCE(conn->last_seen) >= config.half_second)
-		return 0;
+		return false;
 	WRITE_IF_CHANGED(conn->last_seen, now);
-	return 1;
+	return true;
 }
 
 /*

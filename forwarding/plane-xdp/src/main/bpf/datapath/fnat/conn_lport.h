@@ -16,7 +16,7 @@
 #include "../conn/table.h"
 
 /* Is it a NAT server behind a SYN proxy? Its ports are in no packet: synproxy_nat.h. */
-static __always_inline int real_is_synproxy_nat(__u32 real_idx)
+static __always_inline bool real_is_synproxy_nat(__u32 real_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
 	struct fnat_source *source =
@@ -26,7 +26,7 @@ static __always_inline int real_is_synproxy_nat(__u32 real_idx)
 }
 
 /* Does the server see an address of ours? */
-static __always_inline int real_is_fnat(__u32 real_idx)
+static __always_inline bool real_is_fnat(__u32 real_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
 

@@ -49,7 +49,7 @@ __noinline int synproxy_detect_missed_close(CTX_TYPE *ctx, struct local_port *lp
 }
 
 /* Is the server's packet its answer to a SYN of the SYN proxy, and no refusal? */
-static __always_inline int synproxy_is_server_response(struct local_port *lport, __u32 event)
+static __always_inline bool synproxy_is_server_response(struct local_port *lport, __u32 event)
 {
 	struct synproxy_port *proxy =
 		lport && (event == EV_SYN || event == EV_ACK) ? synproxy_port_of(lport) : NULL;
@@ -131,7 +131,7 @@ __noinline int fnat_consume_prepared(void)
 }
 
 /* Sets the pointers to headers whose places are known; 0: the packet has become shorter. */
-static __always_inline int pkt_set_pointers(struct packet *pkt, __u32 l3, __u32 l4)
+static __always_inline bool pkt_set_pointers(struct packet *pkt, __u32 l3, __u32 l4)
 {
 	pkt->eth = pkt->data;
 	pkt->ip = pkt->data + (l3 & 0x1f);
@@ -144,7 +144,7 @@ static __always_inline int pkt_set_pointers(struct packet *pkt, __u32 l3, __u32 
 }
 
 /* The same packet again, whose pointers a helper has voided; 0: it has become shorter. */
-static __always_inline int pkt_reload_pointers(struct packet *pkt)
+static __always_inline bool pkt_reload_pointers(struct packet *pkt)
 {
 	struct parsed_headers *hdrs = parsed_headers_scratch();
 	CTX_TYPE *ctx = pkt->ctx;
@@ -164,7 +164,7 @@ static __always_inline __u32 pkt_l4_offset(void)
 }
 
 /* Is the server of the packet's family? */
-static __always_inline int fnat_is_same_family(struct fnat_request *fnat, __u32 family)
+static __always_inline bool fnat_is_same_family(struct fnat_request *fnat, __u32 family)
 {
 	__u32 real_idx = fnat->real_idx;
 	struct real *real = TABLE_AT(reals, real_idx);
@@ -189,7 +189,7 @@ static __always_inline __u16 fnat_read_server_port(CTX_TYPE *ctx, __u32 l4)
 }
 
 /* The packet again, in another program; 0: it has become shorter. */
-static __always_inline int fnat_restore_packet(struct packet *pkt, struct fnat_request *fnat)
+static __always_inline bool fnat_restore_packet(struct packet *pkt, struct fnat_request *fnat)
 {
 	pkt->header_len = fnat->header_len;
 	pkt->ip_bytes = fnat->ip_bytes;
@@ -198,7 +198,7 @@ static __always_inline int fnat_restore_packet(struct packet *pkt, struct fnat_r
 }
 
 /* Linux begins the options of a SYN with MSS, SACK and timestamps. Reading these is faster than walking them. */
-static __always_inline int fnat_read_common_syn(CTX_TYPE *ctx, struct fnat_request *fnat)
+static __always_inline bool fnat_read_common_syn(CTX_TYPE *ctx, struct fnat_request *fnat)
 {
 	struct tcphdr *tcp = tcp_header_at(ctx, fnat->l4);
 	__u8 *option = (__u8 *)(tcp + 1);
@@ -206,10 +206,10 @@ static __always_inline int fnat_read_common_syn(CTX_TYPE *ctx, struct fnat_reque
 	if (!tcp || tcp->doff != 10 || (void *)(option + 20) > (void *)(long)ctx->data_end ||
 	    *(__u16 *)option != bpf_htons(TCP_OPTION_MSS << 8 | 4) ||
 	    load_u32(option + 4) != bpf_htonl(0x0402080a))
-		return 0;
+		return false;
 	fnat->seq = bpf_ntohl(tcp->seq);
 	fnat->tsval = bpf_ntohl(load_u32(option + 8));
-	return 1;
+	return true;
 }
 
 /* Reads the numbers of a SYN, by which its port may go on, and of a reset. */
@@ -217,7 +217,7 @@ static __always_inline void fnat_read_seq_and_tsval(CTX_TYPE *ctx, struct fnat_r
 {
 	struct synproxy_auth *auth = synproxy_auth_scratch();
 	struct tcp_adjust *adj;
-	int verified;
+	bool verified;
 
 	fnat->seq = 0;
 	fnat->tsval = 0;
@@ -243,7 +243,7 @@ static __always_inline __u32 fnat_adjust_request_tcp(CTX_TYPE *ctx, struct fnat_
 	struct synproxy_port *proxy = fnat->addr_flags & LPORT_SYNPROXY
 					      ? TABLE_AT(proxied_ports, fnat->lport_slot)
 					      : NULL;
-	__u32 closes = fnat->event == EV_FIN || fnat->event == EV_RST;
+	bool closes = fnat->event == EV_FIN || fnat->event == EV_RST;
 
 	if (!adj || !lport || !fnat->l4 || fnat->protocol != IPPROTO_TCP ||
 	    !(fnat->addr_flags & LPORT_SLOW_PATH || closes))
@@ -268,7 +268,7 @@ static __always_inline __u32 fnat_adjust_request_tcp(CTX_TYPE *ctx, struct fnat_
 
 /* Makes the numbers those that the client counts by, or again those of the server; likewise. */
 static __always_inline __u32 fnat_adjust_reply_tcp(CTX_TYPE *ctx, struct local_port *lport,
-						   int undo)
+						   bool undo)
 {
 	struct tcp_adjust *adj = tcp_adjust_scratch();
 	struct parsed_headers *hdrs = parsed_headers_scratch();
@@ -303,7 +303,7 @@ static __always_inline __u32 fnat_adjust_reply_tcp(CTX_TYPE *ctx, struct local_p
 }
 
 /* Has the server still to answer the SYN that is sent in place of the client's? */
-static __always_inline int synproxy_is_connecting(struct fnat_request *fnat)
+static __always_inline bool synproxy_is_connecting(struct fnat_request *fnat)
 {
 	struct synproxy_port *proxy = fnat->addr_flags & LPORT_SYNPROXY
 					      ? TABLE_AT(proxied_ports, fnat->lport_slot)
@@ -389,7 +389,7 @@ __noinline int fnat_is_known_server(__u32 family)
 }
 
 /* Is it one of the ports that full NAT gives out? This machine's own connections have those of the gap. */
-static __always_inline int lport_is_in_range(__u32 port)
+static __always_inline bool lport_is_in_range(__u32 port)
 {
 	return port >= config.lport_first && port - config.lport_gap_start >= config.lport_gap_size;
 }
@@ -411,7 +411,7 @@ __noinline int fnat_reply_awaits_sync(void)
  */
 static __always_inline __u32 fnat_unknown_lport_verdict(struct packet *pkt)
 {
-	__u32 in_range = lport_is_in_range(bpf_ntohs(pkt->destination_port));
+	bool in_range = lport_is_in_range(bpf_ntohs(pkt->destination_port));
 
 	if (!(migrate_in_progress() || (in_range && sync_is_enabled())) ||
 	    (pkt->event == EV_SYN && !pkt->is_syn_ack) || !nat_source_endpoint(pkt) ||
@@ -437,8 +437,8 @@ __noinline int fnat_reply_matches_handshake(CTX_TYPE *ctx, struct conn_request *
 }
 
 /* Is the packet to this port an answer that redispatch withholds? NAT's was screened by nat_handle_reply(). */
-static __always_inline int fnat_reply_is_withheld(CTX_TYPE *ctx, struct conn_request *req,
-						  struct local_port *lport)
+static __always_inline bool fnat_reply_is_withheld(CTX_TYPE *ctx, struct conn_request *req,
+						   struct local_port *lport)
 {
 	return fnat_reply_matches_handshake(ctx, req, lport) &&
 	       redispatch_filter_reply(req, lport->real_idx);
@@ -523,20 +523,21 @@ static __always_inline __u32 fnat_find_reply_conn(struct packet *pkt, struct loc
 }
 
 /* Both ends of a request to a server of the other family. */
-static __always_inline int xlat_init_request(struct fnat_request *fnat, const struct address *local)
+static __always_inline bool xlat_init_request(struct fnat_request *fnat,
+					      const struct address *local)
 {
 	struct xlat *xlat = xlat_scratch();
 	__u32 real_idx = fnat->real_idx;
 	struct real *real = TABLE_AT(reals, real_idx);
 
 	if (!xlat || !real)
-		return 0;
+		return false;
 	xlat->source = *local;
 	xlat->destination = real->address;
 	xlat->source_port = fnat->port;
 	xlat->destination_port = fnat->server_port;
 	xlat->family = real->family;
-	return 1;
+	return true;
 }
 
 /* The packet has had the other family's header since. */

@@ -60,19 +60,19 @@ static __always_inline void fnat_frag_store_client(struct packet *pkt, const str
 }
 
 /* Gives a later fragment of a reply its client's address; 0: it is none. From then on it is one of NAT. */
-static __always_inline int fnat_frag_restore_client(struct packet *pkt)
+static __always_inline bool fnat_frag_restore_client(struct packet *pkt)
 {
 	struct frag_scratch *frag = frag_scratch();
 	struct frag_entry *entry;
 
 	if (!frag)
-		return 0;
+		return false;
 	frag_key_init(pkt, &frag->key);
 	frag->key.protocol |= FRAG_KEY_TO_LOCAL;
 	entry = bpf_map_lookup_elem(&fragments, &frag->key);
 	if (!entry ||
 	    clock_now() - entry->last_seen > config.half_second * FRAG_TIMEOUT_HALF_SECONDS)
-		return 0;
+		return false;
 	frag->entry.address = entry->address;
 	if (pkt_is_ipv6(pkt)) {
 		pkt->new_address6 = &frag->entry.address;
@@ -82,7 +82,7 @@ static __always_inline int fnat_frag_restore_client(struct packet *pkt)
 		pkt->new_address = frag->entry.address.word[0];
 		rewrite_address4(pkt, &pkt->ip->daddr);
 	}
-	return 1;
+	return true;
 }
 
 #endif

@@ -128,7 +128,7 @@ __noinline int fnat_icmp_find_client(struct icmp_route *out)
 }
 
 /* Has another machine than the server, which is on the link, sent the frame? Routers may answer from any MAC. */
-static __always_inline int fnat_icmp_is_from_other_host(struct ethhdr *eth, struct real *real)
+static __always_inline bool fnat_icmp_is_from_other_host(struct ethhdr *eth, struct real *real)
 {
 	__u8 flags = real->flags, *mac = real_hop_by_flags(real, flags)->dst;
 
@@ -250,7 +250,7 @@ __noinline int fnat_icmp6_to_client(CTX_TYPE *ctx, struct icmp_route *out)
 }
 
 /* Is this server of another family than its clients? */
-static __always_inline int xlat_is_needed(__u32 real_idx)
+static __always_inline bool xlat_is_needed(__u32 real_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
 

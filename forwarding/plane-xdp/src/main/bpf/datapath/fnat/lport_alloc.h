@@ -28,7 +28,7 @@ struct conn_ref {
 };
 
 /* The flow's entry in either table; 0: it has none. */
-static __always_inline int conn_find_ref(struct flow *flow, struct conn_ref *ref)
+static __always_inline bool conn_find_ref(struct flow *flow, struct conn_ref *ref)
 {
 	__u32 slot = conn_filter_may_contain(flow->hash) ? conn_find_slot(flow, TABLE_MAIN) : 0,
 	      set_idx;
@@ -40,17 +40,17 @@ static __always_inline int conn_find_ref(struct flow *flow, struct conn_ref *ref
 		slot = conn_find_slot(flow, TABLE_EMBRYONIC);
 	}
 	if (!slot)
-		return 0;
+		return false;
 	slot--;
 	set_idx = slot / WAYS;
 	set = conn_set_at(table, set_idx);
 	ref->conn_lport = conn_lport_at(table, set_idx, slot);
 	if (!set || !ref->conn_lport)
-		return 0;
+		return false;
 	ref->conn = &set->way[slot & (WAYS - 1)];
 	ref->table = table;
 	ref->owner_tag = conn_lport_owner_tag(flow->hash, READ_ONCE(ref->conn->meta));
-	return 1;
+	return true;
 }
 
 /*
@@ -147,7 +147,7 @@ static __always_inline struct fnat_request *fnat_request_scratch(void)
 }
 
 /* The port with this number, in network order. */
-static __always_inline __u16 lport_port_at(__u32 index, int invisible)
+static __always_inline __u16 lport_port_at(__u32 index, bool invisible)
 {
 	__u32 port = config.lport_first + index;
 
@@ -159,7 +159,7 @@ static __always_inline __u16 lport_port_at(__u32 index, int invisible)
 }
 
 /* What was read about the port before is its own if it still has this key. */
-static __always_inline int lport_recheck_key(struct local_port *lport, __u64 key)
+static __always_inline bool lport_recheck_key(struct local_port *lport, __u64 key)
 {
 	asm volatile("" : : : "memory"); /* all that comes first */
 	return READ_ONCE(
@@ -181,13 +181,13 @@ static __always_inline void lport_get_flow(struct flow *flow, const struct local
 }
 
 /* Does the flow still have the port? Then this is where. */
-static __always_inline int lport_is_owned_by(struct flow *flow, const struct local_port *lport,
-					     struct conn_ref *ref)
+static __always_inline bool lport_is_owned_by(struct flow *flow, const struct local_port *lport,
+					      struct conn_ref *ref)
 {
 	struct conn_lport conn_lport;
 
 	if (!conn_find_ref(flow, ref))
-		return 0;
+		return false;
 	conn_lport = conn_lport_read(ref->conn_lport);
 	return conn_lport.owner_tag == ref->owner_tag && conn_lport.port == lport->port &&
 	       (conn_lport.addr_flags & (MAX_LOCAL_ADDRS - 1)) == lport->addr_idx;
@@ -313,7 +313,7 @@ __noinline int lport_probe(struct fnat_request *fnat, __u32 i)
 	struct local_port *lport;
 	__u32 count, preferred, total, step, index, addr_idx, slot, usage;
 	__u16 port;
-	int invisible;
+	bool invisible;
 
 	if (!real)
 		return 1;
@@ -444,7 +444,7 @@ __noinline int lport_search(struct fnat_request *fnat)
 }
 
 /* Has the port's last holder a lock to be taken, beside that of the flow which wants the port? */
-static __always_inline int lport_needs_owner_lock(struct flow *owner, struct flow *flow)
+static __always_inline bool lport_needs_owner_lock(struct flow *owner, struct flow *flow)
 {
 	return owner->key && conn_lock_index(owner) != conn_lock_index(flow);
 }
@@ -459,7 +459,7 @@ __noinline int lport_claim(struct fnat_request *fnat)
 	struct local_port *lport = fnat ? TABLE_AT(local_ports, fnat->lport_slot) : NULL;
 	struct conn_ref ref;
 	struct conn_lock *lock = NULL;
-	int claimed;
+	bool claimed;
 
 	if (!lport)
 		return 0;
@@ -483,18 +483,18 @@ __noinline int lport_claim(struct fnat_request *fnat)
 #define LPORT_MAX_SEARCHES 3
 
 /* Chooses a port and locks it; 0: fnat->drop_verdict says why not. */
-static __always_inline int lport_alloc(struct fnat_request *fnat)
+static __always_inline bool lport_alloc(struct fnat_request *fnat)
 {
 #pragma nounroll
 	for (int i = 0; i < LPORT_MAX_SEARCHES; i++) {
 		OPTIMIZER_HIDE_VAR(i); /* as in conn_insert_into() */
 		if (!lport_search(fnat))
-			return 0;
+			return false;
 		if (lport_claim(fnat))
-			return 1;
+			return true;
 	}
 	fnat->drop_verdict = VERDICT_CONTENDED;
-	return 0;
+	return false;
 }
 
 #endif

@@ -18,7 +18,7 @@
 #include "../synproxy/synproxy_state.h"
 
 /* Does the server learn who its clients are? */
-static __always_inline int client_addr_is_enabled(__u32 real_idx)
+static __always_inline bool client_addr_is_enabled(__u32 real_idx)
 {
 	struct fnat_source *source = TABLE_AT(sources, real_idx);
 
@@ -60,7 +60,7 @@ static __always_inline void lport_begin_conn(struct local_port *lport, struct fn
 }
 
 /* Does a client's flow stand for all its connections to several ports? */
-static __always_inline int svc_is_multiport(const struct service *service)
+static __always_inline bool svc_is_multiport(const struct service *service)
 {
 	return service && (service->mark || !service->port || service->ftp);
 }
@@ -69,13 +69,13 @@ static __always_inline int svc_is_multiport(const struct service *service)
  * The flow's local port is for another port of its server, and an entry has room for only one. So a datagram gets the
  * same local port at fnat->lport_slot, if that is free.
  */
-static __always_inline int lport_claim_same_port(struct fnat_request *fnat,
-						 const struct conn_lport *conn_lport)
+static __always_inline bool lport_claim_same_port(struct fnat_request *fnat,
+						  const struct conn_lport *conn_lport)
 {
 	struct local_port *lport = TABLE_AT(local_ports, fnat->lport_slot);
 
 	if (!lport)
-		return 0;
+		return false;
 	fnat->port = conn_lport->port;
 	fnat->addr_flags = conn_lport->addr_flags & (MAX_LOCAL_ADDRS - 1);
 	fnat->previous_key = READ_ONCE(lport->key);
@@ -83,23 +83,23 @@ static __always_inline int lport_claim_same_port(struct fnat_request *fnat,
 }
 
 /* Gives the flow a port, and writes it beside its entry; 0: none is free. The flow is locked. */
-static __always_inline int lport_assign(struct fnat_request *fnat, struct conn_ref *ref,
-					const struct conn_lport *conn_lport)
+static __always_inline bool lport_assign(struct fnat_request *fnat, struct conn_ref *ref,
+					 const struct conn_lport *conn_lport)
 {
-	int same_port = conn_lport->owner_tag == ref->owner_tag && fnat->event != EV_SYN &&
-			svc_is_multiport(TABLE_AT(services, fnat->flow.service_idx));
+	bool same_port = conn_lport->owner_tag == ref->owner_tag && fnat->event != EV_SYN &&
+			 svc_is_multiport(TABLE_AT(services, fnat->flow.service_idx));
 	struct local_port *lport;
 
 	if (same_port && fnat->protocol == IPPROTO_TCP) { /* the segment is not of the entry's connection: second_connection.h */
 		fnat->drop_verdict = VERDICT_COLLISION;
-		return 0;
+		return false;
 	}
 	same_port = same_port && lport_claim_same_port(fnat, conn_lport);
 	if (!same_port && !lport_alloc(fnat)) /* the client sends again */
-		return 0;
+		return false;
 	lport = TABLE_AT(local_ports, fnat->lport_slot);
 	if (!lport)
-		return 0;
+		return false;
 	lport_bind(lport, fnat->real_idx, fnat->server_port, fnat->protocol, fnat->addr_flags,
 		   fnat->port);
 	lport_begin_conn(lport, fnat);
@@ -108,12 +108,12 @@ static __always_inline int lport_assign(struct fnat_request *fnat, struct conn_r
 		conn_lport_write(ref->conn_lport, fnat->port, fnat->addr_flags, ref->owner_tag);
 	lport_publish(lport, fnat->flow.key);
 	fnat->log.should_log = 1;
-	return 1;
+	return true;
 }
 
 /* Is this port the flow's, at this server? Sets its place. */
-static __always_inline int lport_matches_request(struct fnat_request *fnat,
-						 const struct conn_lport *conn_lport)
+static __always_inline bool lport_matches_request(struct fnat_request *fnat,
+						  const struct conn_lport *conn_lport)
 {
 	struct local_port *lport;
 
@@ -148,7 +148,7 @@ static __always_inline void lport_restart_on_syn(struct fnat_request *fnat, stru
 	struct synproxy_port *proxy = fnat->addr_flags & LPORT_SYNPROXY
 					      ? TABLE_AT(proxied_ports, fnat->lport_slot)
 					      : NULL;
-	int verified = fnat->event == EV_SYN && synproxy_is_verified(&fnat->flow);
+	bool verified = fnat->event == EV_SYN && synproxy_is_verified(&fnat->flow);
 
 	if (!lport || fnat->event != EV_SYN)
 		return;
@@ -163,7 +163,7 @@ static __always_inline void lport_restart_on_syn(struct fnat_request *fnat, stru
 		fnat->addr_flags |= lport_slow_path_flag(lport, fnat->real_idx);
 		/* Only if it changes: the server's SYN-ACK may set other bits at this moment. */
 		if (fnat->addr_flags & LPORT_SLOW_PATH && !lport->slow_path)
-			lport_set_slow_path(lport, 1);
+			lport_set_slow_path(lport, true);
 	}
 	conn_lport_write(ref->conn_lport, fnat->port, fnat->addr_flags, ref->owner_tag);
 }
@@ -178,7 +178,7 @@ static __always_inline void lport_try_enter_fast_path(struct fnat_request *fnat,
 	    delivery_method(lport) != CLIENT_ADDR_TOA || delivery_state(lport) != DELIVERY_DONE ||
 	    lport->proxied || lport_has_deltas(lport) || lport_either_closed(lport))
 		return;
-	lport_set_slow_path(lport, 0);
+	lport_set_slow_path(lport, false);
 	conn_lport_write(ref->conn_lport, fnat->port,
 			 lport->addr_idx | CLIENT_ADDR_TOA << DELIVERY_METHOD_SHIFT,
 			 ref->owner_tag);
@@ -194,7 +194,7 @@ static __always_inline void lport_try_leave_fast_path(struct fnat_request *fnat,
 	    !lport_either_closed(lport))
 		return;
 	fnat->addr_flags |= LPORT_SLOW_PATH;
-	lport_set_slow_path(lport, 1);
+	lport_set_slow_path(lport, true);
 	conn_lport_write(ref->conn_lport, fnat->port, fnat->addr_flags, ref->owner_tag);
 }
 
@@ -204,7 +204,7 @@ __noinline int lport_find_or_assign(struct fnat_request *fnat)
 	struct conn_lport conn_lport;
 	struct conn_ref ref;
 	struct conn_lock *lock;
-	int found = 0;
+	bool found = false;
 
 	if (!fnat)
 		return 0;
@@ -224,7 +224,7 @@ __noinline int lport_find_or_assign(struct fnat_request *fnat)
 			lport_restart_on_syn(fnat, &ref);
 			lport_try_enter_fast_path(fnat, &ref);
 			lport_try_leave_fast_path(fnat, &ref);
-			found = 1;
+			found = true;
 		} else {
 			found = lport_assign(fnat, &ref, &conn_lport);
 		}

@@ -52,23 +52,23 @@ static __always_inline struct local_port *lport_lookup_reply(struct packet *pkt)
 }
 
 /* Is the packet of parsed_headers_scratch() such a reply? Ports stay with their last owner, so a SYN is always a request. */
-static __always_inline int lport_is_reply(CTX_TYPE *ctx, __u32 family)
+static __always_inline bool lport_is_reply(CTX_TYPE *ctx, __u32 family)
 {
 	void *data = (void *)CTX_FIELD(ctx, data), *end = (void *)CTX_FIELD(ctx, data_end);
 	struct parsed_headers *hdrs = parsed_headers_scratch();
 	struct packet pkt;
 
 	if (!hdrs || (hdrs->event == EV_SYN && !hdrs->is_syn_ack))
-		return 0;
+		return false;
 	pkt.family = family;
 	pkt.ip = data + (hdrs->l3 & 0x1f);
 	pkt.ip6 = (void *)pkt.ip;
 	if ((pkt_is_ipv6(&pkt) ? (void *)(pkt.ip6 + 1) : (void *)(pkt.ip + 1)) > end)
-		return 0;
+		return false;
 	pkt.protocol = hdrs->protocol;
 	pkt.source_port = hdrs->source_port;
 	pkt.destination_port = hdrs->destination_port;
-	return !!lport_lookup_reply(&pkt);
+	return lport_lookup_reply(&pkt);
 }
 
 /* Functions of their own: the stack of the stages has no room for more. */

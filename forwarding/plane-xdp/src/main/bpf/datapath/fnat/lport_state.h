@@ -78,29 +78,29 @@ static __always_inline enum lport_state lport_get_state(const struct local_port 
 	return (phase & PHASE_FINISHED) == PHASE_FINISHED ? LPORT_FINISHED : LPORT_CLOSING;
 }
 
-static __always_inline int lport_has_server_fin(const struct local_port *lport)
+static __always_inline bool lport_has_server_fin(const struct local_port *lport)
 {
 	return lport->phase & PHASE_SERVER_FIN;
 }
 
 /* Has either side sent a FIN or reset? */
-static __always_inline int lport_either_closed(const struct local_port *lport)
+static __always_inline bool lport_either_closed(const struct local_port *lport)
 {
 	return lport->close_info != 0;
 }
 
-static __always_inline int lport_client_closed(const struct local_port *lport)
+static __always_inline bool lport_client_closed(const struct local_port *lport)
 {
 	return lport->close_info > CLOSED_BY_SERVER;
 }
 
-static __always_inline int lport_server_closed(const struct local_port *lport)
+static __always_inline bool lport_server_closed(const struct local_port *lport)
 {
 	return lport->close_info & CLOSED_BY_SERVER;
 }
 
 /* Takes the port from the flow `previous_key` for the flow `key`. Replies ignore it until lport_publish(). 0: it has changed. */
-static __always_inline int lport_lock(struct local_port *lport, __u64 previous_key, __u64 key)
+static __always_inline bool lport_lock(struct local_port *lport, __u64 previous_key, __u64 key)
 {
 	return __sync_val_compare_and_swap(&lport->key, previous_key, key | KEY_LOCK) ==
 	       previous_key;
@@ -147,9 +147,9 @@ static __always_inline void lport_publish(struct local_port *lport, __u64 key)
 	STORE_RELEASE(lport->key, key);
 }
 
-static __always_inline void lport_set_slow_path(struct local_port *lport, int slow)
+static __always_inline void lport_set_slow_path(struct local_port *lport, bool slow)
 {
-	lport->slow_path = !!slow;
+	lport->slow_path = slow;
 }
 
 static __always_inline void lport_set_deltas(struct local_port *lport, __u32 seq_delta,
@@ -160,7 +160,7 @@ static __always_inline void lport_set_deltas(struct local_port *lport, __u32 seq
 	lport->reply_seq_delta = reply_seq_delta;
 }
 
-static __always_inline int lport_has_deltas(const struct local_port *lport)
+static __always_inline bool lport_has_deltas(const struct local_port *lport)
 {
 	return (lport->seq_delta | lport->tsval_delta | lport->reply_seq_delta) != 0;
 }
@@ -172,7 +172,7 @@ static __always_inline __u32 seq_delta_to_exceed(__u32 value, __u32 last)
 }
 
 /* May the server still remember the last connection on this port? */
-static __always_inline int lport_in_time_wait(const struct local_port *lport, __u32 now)
+static __always_inline bool lport_in_time_wait(const struct local_port *lport, __u32 now)
 {
 	return lport_age(lport, now) < LPORT_TIME_WAIT && lport_client_closed(lport);
 }
@@ -248,7 +248,7 @@ __noinline int lport_on_client_ack(CTX_TYPE *ctx, struct local_port *lport, __u3
 }
 
 /* Is it the answer to this client's SYN, and no late one to the client before? A SYN may have data. */
-static __always_inline int lport_synack_matches(const struct tcphdr *tcp, __u32 phase)
+static __always_inline bool lport_synack_matches(const struct tcphdr *tcp, __u32 phase)
 {
 	return tcp->syn && tcp->ack &&
 	       (((bpf_ntohl(tcp->ack_seq) >> PHASE_SYN_SHIFT) - phase + 1) & PHASE_SEQ_MASK) <= 2;
@@ -261,7 +261,7 @@ static __always_inline __u32 lport_server_first_seq(struct local_port *lport)
 }
 
 /* The SYN proxy's client is connected, and would accept a reset that refuses another SYN. */
-static __always_inline int lport_is_stale_reset(struct local_port *lport, const struct tcphdr *tcp)
+static __always_inline bool lport_is_stale_reset(struct local_port *lport, const struct tcphdr *tcp)
 {
 	return lport->proxied && tcp->rst &&
 	       (!tcp->ack || bpf_ntohl(tcp->ack_seq) != lport_server_first_seq(lport));

@@ -49,10 +49,10 @@ static __always_inline struct xlat *xlat_scratch(void)
 	return SCRATCH(SCRATCH_XLAT, struct xlat);
 }
 
-static __always_inline int xlat_build_ipv6(struct xlat *xlat, struct iphdr *ip)
+static __always_inline bool xlat_build_ipv6(struct xlat *xlat, struct iphdr *ip)
 {
 	if (ip->ihl != 5 || ip->frag_off & bpf_htons(IP_MORE_FRAGMENTS_OR_OFFSET))
-		return 0;
+		return false;
 	xlat->protocol = ip->protocol;
 	xlat->addr_csum_diff = csum_address(&xlat->source) + csum_address(&xlat->destination) +
 			       (__u32)~ip->saddr + (__u32)~ip->daddr;
@@ -62,13 +62,13 @@ static __always_inline int xlat_build_ipv6(struct xlat *xlat, struct iphdr *ip)
 	xlat->ip6.hop_limit = ip->ttl;
 	*addr_from_in6(&xlat->ip6.saddr) = xlat->source;
 	*addr_from_in6(&xlat->ip6.daddr) = xlat->destination;
-	return 1;
+	return true;
 }
 
-static __always_inline int xlat_build_ipv4(struct xlat *xlat, struct ipv6hdr *ip)
+static __always_inline bool xlat_build_ipv4(struct xlat *xlat, struct ipv6hdr *ip)
 {
-	__u32 bytes = bpf_ntohs(ip->payload_len) + sizeof(struct iphdr),
-	      dont_fragment = bytes > XLAT_DF_THRESHOLD;
+	__u32 bytes = bpf_ntohs(ip->payload_len) + sizeof(struct iphdr);
+	bool dont_fragment = bytes > XLAT_DF_THRESHOLD;
 	struct address none = {};
 	__u32 *word = (__u32 *)&xlat->ip;
 	__u64 sum = 0;
@@ -93,7 +93,7 @@ static __always_inline int xlat_build_ipv4(struct xlat *xlat, struct ipv6hdr *ip
 	for (int i = 0; i < 5; i++)
 		sum += word[i];
 	xlat->ip.check = csum_apply_diff(0xffff, sum);
-	return 1;
+	return true;
 }
 
 /* Makes the new header, and sets the ports. 0: the packet cannot be translated. */

@@ -86,8 +86,8 @@ static __always_inline void xlat_write_ipv6_header(__u32 *to, __u32 bytes, __u32
 }
 
 /* Makes the error. seq_word: what follows the ports. 0: there is none in the other family. */
-static __always_inline int xlat_icmp_build(struct xlat *xlat, struct icmp_header *icmp,
-					   __u32 protocol, __u32 seq_word)
+static __always_inline bool xlat_icmp_build(struct xlat *xlat, struct icmp_header *icmp,
+					    __u32 protocol, __u32 seq_word)
 {
 	__u32 ipv6 = xlat->family == FAMILY_IPV6,
 	      type = ipv6 ? xlat_icmp_type_to_v6(icmp) : xlat_icmp_type_to_v4(icmp);
@@ -95,7 +95,7 @@ static __always_inline int xlat_icmp_build(struct xlat *xlat, struct icmp_header
 	__u64 sum = 0;
 
 	if (!type)
-		return 0;
+		return false;
 	message[1] = xlat_icmp_mtu(icmp, type, ipv6, xlat->header_reserve);
 	if (ipv6) {
 		xlat_write_ipv6_header(xlat->error, 56, IPPROTO_ICMPV6, &xlat->source,
@@ -117,7 +117,7 @@ static __always_inline int xlat_icmp_build(struct xlat *xlat, struct icmp_header
 		if (ipv6 || i < 9)
 			sum += message[i];
 	message[0] |= (__u32)csum_apply_diff(0xffff, sum) << 16;
-	return 1;
+	return true;
 }
 
 /* The error in xlat_scratch(). seq_delta: as in fnat_icmp_adjust_quoted_seq(). 0: it is none for the other family. */

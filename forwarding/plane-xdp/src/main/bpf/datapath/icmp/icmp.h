@@ -57,7 +57,7 @@ struct icmp4_error {
 	struct real *real;
 };
 
-static __always_inline int icmp4_is_error(__u8 type)
+static __always_inline bool icmp4_is_error(__u8 type)
 {
 	return type == ICMP_DEST_UNREACH || type == ICMP_SOURCE_QUENCH ||
 	       type == ICMP_TIME_EXCEEDED || type == ICMP_PARAMETERPROB;
@@ -129,7 +129,7 @@ static __always_inline void icmp4_nat_quoted(struct icmp4_error *err, __be32 *ad
 	*address = new_address;
 }
 
-static __always_inline void icmp4_count(struct icmp4_error *err, int to_client)
+static __always_inline void icmp4_count(struct icmp4_error *err, bool to_client)
 {
 	if (to_client) {
 		stats_count_out(err->real_idx, err->ip_bytes);
@@ -149,7 +149,7 @@ static __always_inline __u32 icmp4_to_server(struct icmp4_error *err, struct icm
 
 	if (!service)
 		return VERDICT_BROKEN;
-	icmp4_count(err, 0);
+	icmp4_count(err, false);
 	local = flags & HOP_LOCAL;
 	if (!local && err->ip->ttl <= 1)
 		return VERDICT_TTL_EXPIRED;
@@ -204,7 +204,7 @@ static __always_inline __u32 icmp4_to_client(CTX_TYPE *ctx, struct icmp4_error *
 		return VERDICT_NO_ROUTE;
 	if (ipsec_may_apply(&err->ip->daddr, FAMILY_IPV4, IPSEC_TO))
 		return VERDICT_IPSEC;
-	icmp4_count(err, 1);
+	icmp4_count(err, true);
 	icmp4_nat_quoted(err, &err->quoted->daddr, &err->ports[1], address, nat->vip.port);
 	err->ip->check = csum_replace4(err->ip->check, err->ip->saddr, address);
 	err->ip->saddr = address;

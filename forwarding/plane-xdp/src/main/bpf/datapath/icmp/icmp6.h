@@ -124,7 +124,7 @@ static __always_inline void icmp6_set_address(struct icmp6_error *err, struct in
 	*addr_from_in6(field) = *address;
 }
 
-static __always_inline void icmp6_count(__u32 real_idx, struct icmp6_error *err, int to_client)
+static __always_inline void icmp6_count(__u32 real_idx, struct icmp6_error *err, bool to_client)
 {
 	if (to_client) {
 		stats_count_out(real_idx, err->ip_bytes);
@@ -144,7 +144,7 @@ static __always_inline __u32 icmp6_to_server(struct icmp6_error *err, __u8 proto
 
 	if (!service)
 		return VERDICT_BROKEN;
-	icmp6_count(out->real_idx, err, 0);
+	icmp6_count(out->real_idx, err, false);
 	local = flags & HOP_LOCAL;
 	if (!local && err->ip->hop_limit <= 1)
 		return VERDICT_TTL_EXPIRED;
@@ -195,7 +195,7 @@ static __always_inline __u32 icmp6_to_client(CTX_TYPE *ctx, struct icmp6_error *
 		return VERDICT_NO_ROUTE;
 	if (ipsec_may_apply(&err->ip->daddr, FAMILY_IPV6, IPSEC_TO))
 		return VERDICT_IPSEC;
-	icmp6_count(out->real_idx, err, 1);
+	icmp6_count(out->real_idx, err, true);
 	icmp6_nat_quoted(err, protocol, &err->quoted->daddr, &err->ports[1], &nat->vip.address,
 			 nat->vip.port);
 	icmp6_set_address(err, &err->ip->saddr, &nat->vip.address);

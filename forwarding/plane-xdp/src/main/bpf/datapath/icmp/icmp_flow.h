@@ -111,7 +111,7 @@ static __always_inline __u32 icmp_flow_real_by_service(struct icmp_flow *iflow)
 }
 
 /* Is the client's connection with this server, in its service? */
-static __always_inline int icmp_flow_uses_real(struct icmp_flow *iflow, __u32 real_idx)
+static __always_inline bool icmp_flow_uses_real(struct icmp_flow *iflow, __u32 real_idx)
 {
 	return icmp_flow_conn_real(iflow, real_service_idx(real_idx)) == real_idx &&
 	       nat_find_vip(real_idx);

@@ -50,7 +50,7 @@ struct icmp_error_spec {
 };
 
 /* Does the sender get an ICMP error? */
-static __always_inline int icmp_verdict_needs_error(__u32 verdict, __u32 detail)
+static __always_inline bool icmp_verdict_needs_error(__u32 verdict, __u32 detail)
 {
 	if (verdict == VERDICT_TOO_BIG)
 		return detail;
@@ -58,7 +58,7 @@ static __always_inline int icmp_verdict_needs_error(__u32 verdict, __u32 detail)
 	       (verdict == VERDICT_UNSOLICITED && config.knobs & KNOB_NAT_ICMP_SEND);
 }
 
-static __always_inline int icmp_ratelimit_admit(void)
+static __always_inline bool icmp_ratelimit_admit(void)
 {
 	__u64 second = bpf_ktime_get_ns() >> 30;
 
@@ -67,9 +67,9 @@ static __always_inline int icmp_ratelimit_admit(void)
 		WRITE_ONCE(budget.sent, 0);
 	}
 	if (READ_ONCE(budget.sent) >= MAX_ICMP_ERRORS_PER_SECOND)
-		return 0;
+		return false;
 	WRITE_ONCE(budget.sent, READ_ONCE(budget.sent) + 1);
-	return 1;
+	return true;
 }
 
 static __always_inline void icmp_set_error_type(struct icmp_error_spec *spec, __u32 verdict,
@@ -89,12 +89,12 @@ static __always_inline void icmp_set_error_type(struct icmp_error_spec *spec, __
 }
 
 /* Errors go to unicast addresses only, and in clear. */
-static __always_inline int icmp_may_send_to(struct icmp_error_spec *spec)
+static __always_inline bool icmp_may_send_to(struct icmp_error_spec *spec)
 {
 	__u32 first = bpf_ntohl(spec->to.word[0]) >> 24;
 
 	if (ipsec_may_apply(&spec->to, spec->ipv6 ? FAMILY_IPV6 : FAMILY_IPV4, IPSEC_TO))
-		return 0;
+		return false;
 	if (spec->ipv6)
 		return first != 0xff &&
 		       (spec->to.word[0] | spec->to.word[1] | spec->to.word[2] | spec->to.word[3]);
@@ -111,22 +111,22 @@ static __always_inline void icmp_use_local_source(struct icmp_error_spec *spec, 
 }
 
 /* Reads from the packet what the error needs; 0: no error is sent about it. */
-static __always_inline int icmp_prepare_error(struct icmp_error_spec *spec, void *data, void *end,
-					      __u32 verdict, __u32 detail)
+static __always_inline bool icmp_prepare_error(struct icmp_error_spec *spec, void *data, void *end,
+					       __u32 verdict, __u32 detail)
 {
 	struct iphdr *ip = data + 14;
 	struct ipv6hdr *ip6 = data + 14;
 	__u32 bytes, max_len;
 
 	if (data + 14 + 20 > end)
-		return 0;
+		return false;
 	__builtin_memcpy(spec->mac, data + 6, 6);
 	__builtin_memcpy(spec->mac + 6, data, 6);
 	spec->ipv6 = ip->version == 6;
 	icmp_set_error_type(spec, verdict, detail);
 	if (spec->ipv6) {
 		if (data + 14 + 40 > end)
-			return 0;
+			return false;
 		__builtin_memcpy(&spec->from, &ip6->daddr, 16);
 		__builtin_memcpy(&spec->to, &ip6->saddr, 16);
 		spec->header_len = ICMP6_HEADERS_LEN;
@@ -135,7 +135,7 @@ static __always_inline int icmp_prepare_error(struct icmp_error_spec *spec, void
 	} else {
 		/* RFC 1812, 4.3.2.7 */
 		if (ip->frag_off & bpf_htons(IP_OFFSET_BITS))
-			return 0;
+			return false;
 		spec->from.word[0] = ip->daddr;
 		spec->to.word[0] = ip->saddr;
 		spec->tos = (ip->tos & 0x1e) | 0xc0;
@@ -216,18 +216,18 @@ static __always_inline void icmp_write_ipv6_header(struct icmp_error_spec *spec,
  * Writes the headers in front of the quoted packet; 0: the frame is too short, which only the
  * verifier expects.
  */
-static __always_inline int icmp_write_error(struct icmp_error_spec *spec, void *data, void *end)
+static __always_inline bool icmp_write_error(struct icmp_error_spec *spec, void *data, void *end)
 {
 	__u16 *type = data + 12;
 	__u32 *icmp = data + 14 + (spec->ipv6 ? 40 : 20);
 	__u64 sum;
 
 	if (data + 14 + ICMP4_HEADERS_LEN > end || (void *)(icmp + 2) > end)
-		return 0;
+		return false;
 	__builtin_memcpy(data, spec->mac, 12);
 	if (spec->ipv6) {
 		if (data + 14 + ICMP6_HEADERS_LEN > end)
-			return 0;
+			return false;
 		*type = bpf_htons(ETH_P_IPV6);
 		icmp_write_ipv6_header(spec, data + 14);
 		sum = csum_address(&spec->from) + csum_address(&spec->to) +
@@ -241,7 +241,7 @@ static __always_inline int icmp_write_error(struct icmp_error_spec *spec, void *
 	icmp[1] = spec->value;
 	sum += csum_range(icmp, end);
 	icmp[0] = spec->type | (__u32)(__u16)~csum_fold(sum) << 16;
-	return 1;
+	return true;
 }
 
 #endif

@@ -39,7 +39,7 @@ static __always_inline int tunnel_error_shim_len(__u32 *shim, __u8 protocol)
 }
 
 /* Does the quoted client's packet belong to a connection to the server at this outer address? */
-static __always_inline int tunnel_error_matches_conn(struct iphdr *ip, __u16 *ports, __u32 address)
+static __always_inline bool tunnel_error_matches_conn(struct iphdr *ip, __u16 *ports, __u32 address)
 {
 	struct icmp_flow *iflow = icmp_flow_scratch();
 	struct tunnel *tunnel;
@@ -47,7 +47,7 @@ static __always_inline int tunnel_error_matches_conn(struct iphdr *ip, __u16 *po
 	__u32 real_idx;
 
 	if (!iflow)
-		return 0;
+		return false;
 	icmp_flow_init4(iflow, ip->protocol, ip->saddr, ports[0], ip->daddr, ports[1]);
 	real_idx = icmp_flow_real_by_service(iflow);
 	real = TABLE_AT(reals, real_idx);
@@ -115,15 +115,15 @@ static __always_inline int tunnel_error_route(CTX_TYPE *ctx, struct bpf_fib_look
 }
 
 /* Writes both MACs of the route. */
-static __always_inline int fib_write_macs(CTX_TYPE *ctx, struct bpf_fib_lookup *fib)
+static __always_inline bool fib_write_macs(CTX_TYPE *ctx, struct bpf_fib_lookup *fib)
 {
 	struct ethhdr *eth = (void *)(long)ctx->data;
 
 	if ((void *)(eth + 1) > (void *)(long)ctx->data_end)
-		return 0;
+		return false;
 	__builtin_memcpy(eth->h_dest, fib->dmac, 6);
 	__builtin_memcpy(eth->h_source, fib->smac, 6);
-	return 1;
+	return true;
 }
 
 #endif

@@ -20,16 +20,16 @@
 #define CLAIMANT_PACKET STATES
 #define CLAIMANT_ICMP_ERROR (STATES + 1) /* schedule_icmp */
 
-static __always_inline int state_is_established(__u32 state)
+static __always_inline bool state_is_established(__u32 state)
 {
 	return state_is_active(state) && !state_is_half_open(state);
 }
 
 /* Only TIME_WAIT proves an end: anybody can forge a client's FIN or reset, after which a busy connection goes on. */
-static __always_inline int collision_yields_to_packet(__u32 state, __s32 idle)
+static __always_inline bool collision_yields_to_packet(__u32 state, __s32 idle)
 {
 	if (state == ST_TIME_WAIT || state == ST_UDP || state == ST_UDP_NEW)
-		return 1;
+		return true;
 	return !state_is_established(state) && idle > (__s32)config.half_second;
 }
 
@@ -37,10 +37,10 @@ static __always_inline int collision_yields_to_packet(__u32 state, __s32 idle)
  * Deletions are not shared, so the newer of two copies is the one that their director has kept. Their times have gone
  * through a network: within half a second the open one wins. A handshake's record may be replayed.
  */
-static __always_inline int collision_yields_to_copy(__u32 state, __u32 copy_state, __s32 newer_by)
+static __always_inline bool collision_yields_to_copy(__u32 state, __u32 copy_state, __s32 newer_by)
 {
 	if (state_is_half_open(copy_state) && state_is_established(state))
-		return 0;
+		return false;
 	return newer_by + (__s32)((state_is_active(copy_state) - state_is_active(state)) *
 				  config.half_second) >=
 	       0;
@@ -114,23 +114,23 @@ static __always_inline __u32 nat_first_alias_if_shared(__u32 real_idx, __u8 prot
  * Does a rival stay? If the server has very many services, the first ones are looked at, and those that the client's
  * place remembers. flow: a copy of the flow, which is changed. real_idx: from nat_first_alias_if_shared().
  */
-static __always_inline int collision_exists(struct flow *flow, __u32 chosen_idx, __u32 real_idx,
-					    __u32 claimant)
+static __always_inline bool collision_exists(struct flow *flow, __u32 chosen_idx, __u32 real_idx,
+					     __u32 claimant)
 {
 	__u32 hint_idx;
 
 	for_each_alias(real_idx)
 		if (real_idx != chosen_idx && collision_entry_wins(flow, real_idx, claimant))
-			return 1;
+			return true;
 #pragma nounroll
 	for (int i = 0; real_idx && i < HINTS; i++) {
 		hint_idx = nat_hint_get(flow, chosen_idx, i);
 		if (hint_idx && hint_idx != chosen_idx &&
 		    collision_entry_wins(flow, hint_idx, claimant))
-			return 1;
+			return true;
 	}
 	nat_hint_store(flow, chosen_idx);
-	return 0;
+	return false;
 }
 
 /* Has a rival replaced the connection that this copy is of? */

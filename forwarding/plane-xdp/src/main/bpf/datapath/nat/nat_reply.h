@@ -25,8 +25,8 @@
  * SYN that passed before a peer reported the end. It must not reopen the entry: the client repeats its SYN, accepts
  * the cookie, and would acknowledge a number that this server has never sent.
  */
-static __always_inline int nat_is_superseded_synack(struct conn_request *req, __u32 meta,
-						    __u32 service_idx)
+static __always_inline bool nat_is_superseded_synack(struct conn_request *req, __u32 meta,
+						     __u32 service_idx)
 {
 	return req->event == EV_SYN && conn_state(meta) == ST_TIME_WAIT &&
 	       synproxy_is_active(service_idx);
@@ -63,7 +63,7 @@ __noinline int nat_match_reply(struct conn_request *req, __u32 real_idx, __u32 s
 	req->should_promote = state_is_new_established(
 		conn_next_state(conn, SIDE_SERVER, conn_state(meta), req->event));
 	if (!req->should_promote)
-		conn_update_state(conn, meta, req->event, now, 1, SIDE_SERVER);
+		conn_update_state(conn, meta, req->event, now, true, SIDE_SERVER);
 	return 1;
 }
 
@@ -215,7 +215,7 @@ static __always_inline int route_query_kernel(struct packet *pkt)
 }
 
 /* Would the kernel send the packet on to another machine? */
-static __always_inline int route_is_transit(struct packet *pkt)
+static __always_inline bool route_is_transit(struct packet *pkt)
 {
 	int routing = route_query_kernel(pkt);
 
@@ -226,7 +226,7 @@ static __always_inline int route_is_transit(struct packet *pkt)
  * May the packet belong to a connection that a peer has yet to send? What this machine sends itself never waits: if it
  * is a server of many ports, that would hold back its health checks, and the sync that is awaited.
  */
-static __always_inline int nat_may_be_peer_conn(struct packet *pkt)
+static __always_inline bool nat_may_be_peer_conn(struct packet *pkt)
 {
 	return !ctx_is_egress(pkt->ctx) && route_is_transit(pkt);
 }
@@ -241,7 +241,7 @@ __noinline int nat_reply_awaits_sync(struct conn_request *req, __u32 real_idx)
 }
 
 /* Does the server get an ICMP error about a packet of no connection? */
-static __always_inline int nat_is_unsolicited(__u32 event)
+static __always_inline bool nat_is_unsolicited(__u32 event)
 {
 	return config.knobs & KNOB_NAT_ICMP_SEND && event != EV_RST && event != EV_ABORT &&
 	       event != EV_IPSEC;

@@ -95,12 +95,12 @@ static __always_inline void nat_track_vip(struct packet *pkt)
 }
 
 /* Does the rule name a single address, and a single port, unless the server's port tells which it was? */
-static __always_inline int nat_rule_has_single_vip(struct mark_rule *rule, int keep_port)
+static __always_inline bool nat_rule_has_single_vip(struct mark_rule *rule, bool keep_port)
 {
 	__u32 *mask = rule->destination_mask;
 
 	if (rule->family == 6 && ~(mask[1] & mask[2] & mask[3]))
-		return 0;
+		return false;
 	return !~mask[0] && (keep_port || rule->destination_ports[0] == rule->destination_ports[1]);
 }
 
@@ -138,13 +138,13 @@ __noinline int nat_add_rule_vip(struct nat_lookup *nat, struct mark_rule *rule, 
 }
 
 /* The single address that the service's rules give for this client; 0: none, or several. */
-static __always_inline int nat_vip_from_rules(struct nat_lookup *nat, __u32 service_idx,
-					      int keep_port)
+static __always_inline bool nat_vip_from_rules(struct nat_lookup *nat, __u32 service_idx,
+					       bool keep_port)
 {
 	__u32 count = config.rule_count;
 
 	if (!nat)
-		return 0;
+		return false;
 	nat->vip.port = 0;
 #pragma nounroll
 	for (__u32 i = 0; i < MAX_MARK_RULES && i < count; i++) {
@@ -152,10 +152,10 @@ static __always_inline int nat_vip_from_rules(struct nat_lookup *nat, __u32 serv
 		struct mark_rule *rule = bpf_map_lookup_elem(&rules, &rule_idx);
 
 		if (!rule)
-			return 0;
+			return false;
 		if (READ_ONCE(rule->service_idx) == service_idx &&
 		    !nat_add_rule_vip(nat, rule, keep_port))
-			return 0;
+			return false;
 	}
 	return nat->vip.port != 0;
 }
@@ -167,7 +167,7 @@ __noinline int nat_find_vip(__u32 index)
 	struct real *real = TABLE_AT(reals, index);
 	struct service *service;
 	struct virtual_endpoint *found;
-	int keep_port;
+	bool keep_port;
 
 	if (!nat || !real)
 		return 0;

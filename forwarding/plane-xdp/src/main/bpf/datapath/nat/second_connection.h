@@ -19,7 +19,7 @@
 #include "../service/persist.h"
 
 /* May the entry's connection still carry data? A handshake is repeated after one second, and then after two. */
-static __always_inline int state_may_carry_data(__u32 state, __s32 idle)
+static __always_inline bool state_may_carry_data(__u32 state, __s32 idle)
 {
 	if (state_is_half_open(state))
 		return idle <= (__s32)SECONDS(4);
@@ -27,34 +27,34 @@ static __always_inline int state_may_carry_data(__u32 state, __s32 idle)
 }
 
 /* A server that is gone has no connection to protect, and would answer no probe. */
-static __always_inline int real_is_gone(struct real *real)
+static __always_inline bool real_is_gone(struct real *real)
 {
 	return real->flags & (REAL_REMOVED | REAL_DRAIN_EXPIRED) ||
 	       (real->flags & (REAL_LOST | REAL_DRAINED)) == REAL_LOST;
 }
 
 /* Has the flow a local port, which was given for another port of its server than this one? */
-static __always_inline int collision_lport_differs(struct flow *flow, struct conn_ref *ref,
-						   __u32 real_idx, __u16 server_port)
+static __always_inline bool collision_lport_differs(struct flow *flow, struct conn_ref *ref,
+						    __u32 real_idx, __u16 server_port)
 {
 	struct conn_lport conn_lport = conn_lport_read(ref->conn_lport);
 	struct local_port *lport;
 
 	if (!(config.features & FEATURE_FNAT) || conn_lport.owner_tag != ref->owner_tag)
-		return 0;
+		return false;
 	lport = TABLE_AT(local_ports, lport_slot(real_idx, conn_lport.addr_flags, server_port,
 						 IPPROTO_TCP, conn_lport.port));
 	return lport && (READ_ONCE(lport->key) != flow->key || lport->port != conn_lport.port);
 }
 
 /* Has a firewall mark's client reached this port of the server by another destination than in nat_lookup_scratch()? */
-static __always_inline int collision_vip_differs(__u32 real_idx, __u16 server_port)
+static __always_inline bool collision_vip_differs(__u32 real_idx, __u16 server_port)
 {
 	struct nat_lookup *nat = nat_lookup_scratch();
 	struct virtual_endpoint *found;
 
 	if (!nat)
-		return 0;
+		return false;
 	nat->key.real_idx = real_idx;
 	nat->key.server_port = server_port;
 	found = bpf_map_lookup_elem(&askers, &nat->key);
@@ -95,16 +95,17 @@ __noinline int collision_is_second_conn(struct conn_request *req, __u32 keep_por
 }
 
 /* Other segments change no state, and lport_find_or_assign() drops them, so established connections pay nothing. */
-static __always_inline int collision_check_second_conn(struct packet *pkt, struct conn_request *req)
+static __always_inline bool collision_check_second_conn(struct packet *pkt,
+							struct conn_request *req)
 {
 	struct nat_lookup *nat;
 
 	if (!(config.features & WILDCARD_FEATURES) || !config.nat_servers ||
 	    (pkt->event != EV_SYN && pkt->event != EV_FIN && pkt->event != EV_RST))
-		return 0;
+		return false;
 	nat = nat_lookup_scratch();
 	if (!nat)
-		return 0;
+		return false;
 	nat_lookup_init(nat, pkt);
 	return collision_is_second_conn(req, pkt->keep_port);
 }

@@ -144,7 +144,7 @@ struct ipip_header {
 };
 
 /* Is it such a tunnel, for packets of this family? */
-static __always_inline int encap_is_ipip(struct tunnel *tunnel, __u32 family)
+static __always_inline bool encap_is_ipip(struct tunnel *tunnel, __u32 family)
 {
 	return tunnel && tunnel->kind == TUNNEL_IPIP && tunnel->ipv6 == (family == FAMILY_IPV6);
 }
@@ -296,7 +296,7 @@ static __always_inline void encap_inner_sum6(struct encap *encap, struct ipv6hdr
 	encap->sum_known = 1;
 }
 
-static __always_inline int encap_read_inner4(struct encap *encap, struct iphdr *ip, void *end)
+static __always_inline bool encap_read_inner4(struct encap *encap, struct iphdr *ip, void *end)
 {
 	__u32 header = ip->ihl * 4;
 	__u32 *ports = (void *)ip + header;
@@ -311,16 +311,16 @@ static __always_inline int encap_read_inner4(struct encap *encap, struct iphdr *
 		flow ^= (__u64)*ports << 32;
 	encap->flow_hash = hash_mix64(flow ^ config.seed) >> 32;
 	encap_inner_sum4(encap, ip, header, end);
-	return 1;
+	return true;
 }
 
-static __always_inline int encap_read_inner6(struct encap *encap, struct ipv6hdr *ip, void *end)
+static __always_inline bool encap_read_inner6(struct encap *encap, struct ipv6hdr *ip, void *end)
 {
 	__u32 *ports = (void *)(ip + 1);
 	__u64 flow;
 
 	if ((void *)(ports + 1) > end)
-		return 0;
+		return false;
 	flow = csum_address((struct address *)&ip->saddr) ^
 	       csum_address((struct address *)&ip->daddr) << 16;
 	encap->inner_ipv6 = 1;
@@ -331,17 +331,17 @@ static __always_inline int encap_read_inner6(struct encap *encap, struct ipv6hdr
 		flow ^= (__u64)*ports << 32;
 	encap->flow_hash = hash_mix64(flow ^ config.seed) >> 32;
 	encap_inner_sum6(encap, ip);
-	return 1;
+	return true;
 }
 
 /* Collects from a frame all that the outer header is made of; 0: it has no such packet. */
-static __always_inline int encap_read_inner(struct encap *encap, void *data, void *end)
+static __always_inline bool encap_read_inner(struct encap *encap, void *data, void *end)
 {
 	struct iphdr *ip = data + sizeof(struct ethhdr);
 	__u16 type;
 
 	if ((void *)(ip + 1) > end)
-		return 0;
+		return false;
 	type = *((__u16 *)data + 6);
 	if (type == bpf_htons(ETH_P_IP))
 		return encap_read_inner4(encap, ip, end);

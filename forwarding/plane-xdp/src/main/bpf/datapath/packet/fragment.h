@@ -46,7 +46,7 @@ static __always_inline void frag_key_init(struct packet *pkt, struct frag_key *k
 	key->protocol = pkt->ip->protocol;
 }
 
-static __always_inline int frag_is_first(struct packet *pkt)
+static __always_inline bool frag_is_first(struct packet *pkt)
 {
 	return pkt_is_ipv6(pkt) ? pkt->frag_id : pkt->ip->frag_off & bpf_htons(IP_MORE_FRAGMENTS);
 }

@@ -45,20 +45,20 @@ struct frag_plan {
 };
 
 /* 0: the packet cannot be fragmented. */
-static __always_inline int frag_plan_init(struct frag_plan *layout, struct __sk_buff *skb,
-					  __u32 mtu)
+static __always_inline bool frag_plan_init(struct frag_plan *layout, struct __sk_buff *skb,
+					   __u32 mtu)
 {
 	struct iphdr ip;
 	__u32 bytes;
 
 	if (bpf_skb_load_bytes(skb, sizeof(struct ethhdr), &ip, sizeof(ip)))
-		return 0;
+		return false;
 	layout->header_len = ip.ihl * 4;
 	bytes = bpf_ntohs(ip.tot_len);
 	layout->offset = bpf_ntohs(ip.frag_off) & IP_OFFSET_BITS;
 	layout->more = ip.frag_off & bpf_htons(IP_MORE_FRAGMENTS);
 	if (mtu < layout->header_len + 8 || bytes <= layout->header_len)
-		return 0;
+		return false;
 	layout->payload_len = bytes - layout->header_len;
 	layout->frag_payload_len = (mtu - layout->header_len) & ~7U;
 	return layout->frag_payload_len < layout->payload_len &&

@@ -57,8 +57,8 @@ static __always_inline int ipsec_may_apply(const void *packet_address, __u32 fam
 }
 
 /* May the kernel have to encrypt a packet from this sender to a server with HOP_IPSEC? */
-static __always_inline int ipsec_may_apply_to_request(struct real *real, __u32 family,
-						      const void *sender)
+static __always_inline bool ipsec_may_apply_to_request(struct real *real, __u32 family,
+						       const void *sender)
 {
 	/* A tunnel's sender is this machine, and Java knows. */
 	return real->method == METHOD_TUN || ipsec_may_apply(sender, family, IPSEC_FROM);

@@ -79,18 +79,18 @@ static __always_inline __u32 parse_udp(struct packet *pkt, void *cursor)
 	return VERDICT_CONTINUE;
 }
 
-static __always_inline int eth_is_vlan(__u16 type)
+static __always_inline bool eth_is_vlan(__u16 type)
 {
 	return type == bpf_htons(ETH_P_8021Q) || type == bpf_htons(ETH_P_8021AD);
 }
 
-static __always_inline int proto_is_balanced(__u32 protocol)
+static __always_inline bool proto_is_balanced(__u32 protocol)
 {
 	return protocol == IPPROTO_TCP || protocol == IPPROTO_UDP || protocol == IPPROTO_SCTP;
 }
 
 /* AH and ESP go where the key exchange between the same addresses went, as in IPVS. */
-static __always_inline int proto_is_ipsec(__u32 protocol)
+static __always_inline bool proto_is_ipsec(__u32 protocol)
 {
 	return protocol == IPPROTO_ESP || protocol == IPPROTO_AH;
 }

@@ -24,7 +24,7 @@
  * A packet that matches a firewall mark's rule may be a server's reply, too; IPVS checks for
  * replies first.
  */
-static __always_inline int slow_may_be_reply(struct packet *pkt, __u32 verdict)
+static __always_inline bool slow_may_be_reply(struct packet *pkt, __u32 verdict)
 {
 	__u32 service_idx = pkt->service_idx;
 	struct service *service;
@@ -32,7 +32,7 @@ static __always_inline int slow_may_be_reply(struct packet *pkt, __u32 verdict)
 	if (!config.nat_servers || verdict != VERDICT_CONTINUE)
 		return config.nat_servers && verdict == VERDICT_NO_SERVICE;
 	if (!(config.features & FEATURE_MARK_RULES))
-		return 0;
+		return false;
 	service = TABLE_AT(services, service_idx);
 	return service && service->mark;
 }
@@ -51,7 +51,7 @@ __noinline int slow_is_director_mac(__u32 head, __u32 tail)
  * With direct routing, only the source MAC shows that another director has already chosen this machine as the server.
  * Such a packet goes to the stack: forwarded again, it could circle between the directors.
  */
-static __always_inline int slow_is_from_director(struct packet *pkt)
+static __always_inline bool slow_is_from_director(struct packet *pkt)
 {
 	__u16 *source = (__u16 *)pkt->eth->h_source;
 
@@ -114,18 +114,18 @@ static __always_inline __u32 slow_check_service_active(struct packet *pkt)
  * IPVS. Packets to this machine, such as replies to health checks, go to the stack, and so do packets
  * of its own programs to clients that connected to them directly.
  */
-static __always_inline int slow_should_reject(struct packet *pkt, __u32 verdict)
+static __always_inline bool slow_should_reject(struct packet *pkt, __u32 verdict)
 {
 	return verdict == VERDICT_UNSOLICITED && !ctx_is_egress(pkt->ctx) && *pkt_ttl(pkt) > 1 &&
 	       route_query_kernel(pkt) != BPF_FIB_LKUP_RET_NOT_FWDED;
 }
 
 /* A service of many ports, such as FTP's, may be at a local address of full NAT. Replies are not its requests. */
-static __always_inline int slow_is_fnat_reply_at_service(struct packet *pkt)
+static __always_inline bool slow_is_fnat_reply_at_service(struct packet *pkt)
 {
 	if (!(config.features & FEATURE_FNAT) ||
 	    !(pkt->keep_port || config.features & FEATURE_MARK_RULES))
-		return 0;
+		return false;
 	return pkt_is_ipv6(pkt) ? lport_is_reply6(pkt->ctx) : lport_is_reply4(pkt->ctx);
 }
 
@@ -172,7 +172,7 @@ static __always_inline __u32 slow_find_conn(struct packet *pkt)
 }
 
 /* Is conntrack still to be asked whose packet it is? */
-static __always_inline int slow_needs_kernel_ct(struct packet *pkt, __u32 verdict)
+static __always_inline bool slow_needs_kernel_ct(struct packet *pkt, __u32 verdict)
 {
 	struct conn_request *req = conn_request_scratch();
 
@@ -182,7 +182,7 @@ static __always_inline int slow_needs_kernel_ct(struct packet *pkt, __u32 verdic
 static __always_inline __u32 slow_process(struct packet *pkt)
 {
 	__u32 verdict = parse_packet(pkt);
-	__u32 portless = verdict == VERDICT_FRAGMENT;
+	bool portless = verdict == VERDICT_FRAGMENT;
 
 	if (portless) {
 		verdict = frag_lookup(pkt);

@@ -101,24 +101,24 @@ static __always_inline void rewrite_destination(struct packet *pkt)
  * May it go in fragments? IPv4 allows it without DF; a tunnel's outer header has the say with
  * pmtu_disc=0.
  */
-static __always_inline int pkt_may_fragment(struct packet *pkt)
+static __always_inline bool pkt_may_fragment(struct packet *pkt)
 {
 	__u32 real_idx = pkt->real_idx;
 	struct tunnel *tunnel;
 
 	if (pkt_is_ipv6(pkt))
-		return 0;
+		return false;
 	if (pkt->nat == NAT_TUNNEL) {
 		tunnel = TABLE_AT(tunnels, real_idx);
 		if (!tunnel || tunnel->ipv6) /* an outer header of IPv6 */
-			return 0;
+			return false;
 	}
 	return !(pkt->ip->frag_off & bpf_htons(IP_DF)) ||
 	       (pkt->nat == NAT_TUNNEL && config.knobs & KNOB_NO_PMTU_DISC);
 }
 
 /* Does it fit into the MTU? A frame may be many packets, which the device will segment. */
-static __always_inline int pkt_fits_mtu(struct packet *pkt, __u32 mtu)
+static __always_inline bool pkt_fits_mtu(struct packet *pkt, __u32 mtu)
 {
 	return pkt->ip_bytes <= mtu || (pkt->gso_size && pkt->gso_size + pkt->header_len <= mtu);
 }
@@ -127,10 +127,10 @@ static __always_inline int pkt_fits_mtu(struct packet *pkt, __u32 mtu)
  * Is a packet that exceeds the MTU too long (docs/development/ipvs.md#packets-that-are-too-long)?
  * Not one in a tunnel whose outer header allows fragments (pmtu_disc=0).
  */
-static __always_inline int pkt_is_too_big(struct packet *pkt)
+static __always_inline bool pkt_is_too_big(struct packet *pkt)
 {
 	if (pkt->nat == NAT_TUNNEL && config.knobs & KNOB_NO_PMTU_DISC)
-		return 0;
+		return false;
 	return !pkt_fits_mtu(pkt, pkt->mtu);
 }
 
@@ -144,7 +144,7 @@ static __always_inline void pkt_decrement_ttl(struct packet *pkt)
 }
 
 /* 127.0.0.1 or ::1: the kernel drops packets to them that come from outside. */
-static __always_inline int real_is_loopback(struct real *real)
+static __always_inline bool real_is_loopback(struct real *real)
 {
 	struct address *a = &real->address;
 
@@ -157,11 +157,11 @@ static __always_inline int real_is_loopback(struct real *real)
  * This machine is the server: does its program listen at the server's address, or at the virtual one, as
  * with services of many ports? port: what was asked for; 0: not known, of a later fragment.
  */
-static __always_inline int real_local_needs_dnat(struct service *service, struct real *real,
-						 __u16 port)
+static __always_inline bool real_local_needs_dnat(struct service *service, struct real *real,
+						  __u16 port)
 {
 	if (!service || real->method != METHOD_NAT || real_is_loopback(real))
-		return 0;
+		return false;
 	if (service->mark)
 		return !service->persistence;
 	return service->port && (!port || port == service->port);

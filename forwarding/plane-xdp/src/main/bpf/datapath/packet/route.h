@@ -75,11 +75,11 @@ static __always_inline void route_init_key(struct route *route, struct packet *p
 	}
 }
 
-static __always_inline int route_key_matches(struct route *route, struct packet *pkt,
-					     const struct address *client, __u32 class)
+static __always_inline bool route_key_matches(struct route *route, struct packet *pkt,
+					      const struct address *client, __u32 class)
 {
 	if (route->ingress != pkt->ingress || route->traffic_class != class)
-		return 0;
+		return false;
 	if (pkt_is_ipv6(pkt))
 		return addr_equal(&route->client, client) &&
 		       addr_equal(&route->source, pkt->new_address6);
@@ -181,7 +181,7 @@ static __always_inline struct route *route_lookup(void *ctx, struct packet *pkt,
 }
 
 /* A program that connects to an address of its own machine mostly does so from that address. */
-static __always_inline int route_client_is_vip(struct packet *pkt)
+static __always_inline bool route_client_is_vip(struct packet *pkt)
 {
 	return pkt_is_ipv6(pkt) ? addr_equal(addr_from_in6(&pkt->ip6->daddr), pkt->new_address6)
 				: pkt->ip->daddr == pkt->new_address;
@@ -191,7 +191,7 @@ static __always_inline int route_client_is_vip(struct packet *pkt)
  * It may use any other address of this machine: the kernel does where that one's prefix covers the
  * virtual address. Then the routing table does not forward, and there is a socket for the reply.
  */
-static __always_inline int route_has_local_socket(void *ctx, struct packet *pkt)
+static __always_inline bool route_has_local_socket(void *ctx, struct packet *pkt)
 {
 	struct bpf_sock_tuple tuple = {};
 	__u32 bytes = pkt_is_ipv6(pkt) ? sizeof(tuple.ipv6) : sizeof(tuple.ipv4);
@@ -212,9 +212,9 @@ static __always_inline int route_has_local_socket(void *ctx, struct packet *pkt)
 			 ? bpf_sk_lookup_udp(ctx, &tuple, bytes, BPF_F_CURRENT_NETNS, 0)
 			 : bpf_skc_lookup_tcp(ctx, &tuple, bytes, BPF_F_CURRENT_NETNS, 0);
 	if (!socket)
-		return 0;
+		return false;
 	bpf_sk_release(socket);
-	return 1;
+	return true;
 }
 
 /* The route to such a client, which the table for forwarded packets does not have. */

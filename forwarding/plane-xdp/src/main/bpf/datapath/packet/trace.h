@@ -23,8 +23,8 @@
 /* 0 -> the record that is being written; a processor has one packet at a time. */
 PERCPU_MAP(trace_records, struct trace_buffer, 1);
 
-static __always_inline int trace_address_matches(const struct address *a,
-						 const struct trace_filter *filter)
+static __always_inline bool trace_address_matches(const struct address *a,
+						  const struct trace_filter *filter)
 {
 	return !(((a->word[0] ^ filter->address.word[0]) & filter->mask.word[0]) |
 		 ((a->word[1] ^ filter->address.word[1]) & filter->mask.word[1]) |

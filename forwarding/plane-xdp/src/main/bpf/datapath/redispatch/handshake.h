@@ -51,8 +51,8 @@ static __always_inline struct handshake *handshake_find(struct flow *flow)
 }
 
 /* A record that has moved stays for the late answers of its other servers. */
-static __always_inline int handshake_try_claim(struct handshake *hs, struct flow *flow,
-					       enum handshake_kind kind)
+static __always_inline bool handshake_try_claim(struct handshake *hs, struct flow *flow,
+						enum handshake_kind kind)
 {
 	union handshake_progress old, new = { .syn_sent_at = flow->now,
 					      .state = HANDSHAKE_UNANSWERED,
@@ -60,12 +60,12 @@ static __always_inline int handshake_try_claim(struct handshake *hs, struct flow
 					      .tried_count = 1 };
 
 	if (!hs)
-		return 0;
+		return false;
 	old.all = READ_ONCE(hs->progress.all);
 	if (old.tried_count > (old.state == HANDSHAKE_ANSWERED) &&
 	    flow->now - old.syn_sent_at + MAX_CLOCK_SKEW < HANDSHAKE_RETENTION &&
 	    READ_ONCE(hs->key) != flow->key)
-		return 0;
+		return false;
 	return __sync_val_compare_and_swap(&hs->progress.all, old.all, new.all) == old.all;
 }
 
@@ -137,28 +137,28 @@ __noinline int handshake_add_attempt(struct handshake *hs, __u32 real_idx, __u32
 	return 0;
 }
 
-static __always_inline int real_is_down(const struct real *real)
+static __always_inline bool real_is_down(const struct real *real)
 {
 	return real->flags & (REAL_REMOVED | REAL_LOST);
 }
 
-static __always_inline int real_is_paused_or_down(const struct real *real)
+static __always_inline bool real_is_paused_or_down(const struct real *real)
 {
 	return real_is_down(real) || real->paused;
 }
 
-static __always_inline int sched_is_hashing(__u32 policy)
+static __always_inline bool sched_is_hashing(__u32 policy)
 {
 	return (policy & POLICY_MASK) >= POLICY_SH && (policy & POLICY_MASK) <= POLICY_MH;
 }
 
-static __always_inline int sched_is_ranking(__u32 policy)
+static __always_inline bool sched_is_ranking(__u32 policy)
 {
 	return (policy & POLICY_MASK) == POLICY_OVF;
 }
 
 /* Does it matter which server a client gets? SchedulerKind.java has the same. */
-static __always_inline int sched_has_affinity(__u32 policy)
+static __always_inline bool sched_has_affinity(__u32 policy)
 {
 	return (policy & POLICY_MASK) >= POLICY_FO && (policy & POLICY_MASK) != POLICY_TWOS;
 }
@@ -171,7 +171,7 @@ __noinline __u64 redispatch_score(__u32 real_idx, __u32 service_idx, __u32 polic
 
 	if (!real || real->service_idx != service_idx || real_is_paused_or_down(real))
 		return 0;
-	sched_read_candidate(&cand, real_idx, 0, 1);
+	sched_read_candidate(&cand, real_idx, 0, true);
 	if (!cand.weight || ((policy & POLICY_MASK) == POLICY_OVF && cand.active > cand.weight))
 		return 0;
 	if (sched_is_ranking(policy))
@@ -261,7 +261,7 @@ __noinline int conn_change_real(struct conn *conn, __u32 meta, __u32 real_idx, _
 	    __sync_val_compare_and_swap(&conn->meta, meta, (meta & ~REAL_MASK) | real_idx) != meta)
 		return 0;
 	WRITE_ONCE(conn->last_seen, now);
-	sync_flag_change(conn, 0);
+	sync_flag_change(conn, false);
 	load_remove_conn(meta & REAL_MASK, conn_state(meta));
 	load_add_conn(real_idx, conn_state(meta));
 	return 1;

@@ -59,7 +59,7 @@ __noinline int handshake_stats_sample_syn(__u32 real_idx, __u32 now, int repeate
 	return 0;
 }
 
-static __always_inline void handshake_stats_on_syn(__u32 real_idx, __u32 now, int repeated)
+static __always_inline void handshake_stats_on_syn(__u32 real_idx, __u32 now, bool repeated)
 {
 	struct handshake_stats *stats = TABLE_AT(streaks, real_idx);
 
@@ -68,7 +68,7 @@ static __always_inline void handshake_stats_on_syn(__u32 real_idx, __u32 now, in
 }
 
 /* Has handshake_stats_on_completion() anything to do? */
-static __always_inline int handshake_stats_has_pending(__u32 real_idx)
+static __always_inline bool handshake_stats_has_pending(__u32 real_idx)
 {
 	struct handshake_stats *stats = TABLE_AT(streaks, real_idx);
 

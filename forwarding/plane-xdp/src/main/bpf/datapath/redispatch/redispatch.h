@@ -24,7 +24,7 @@
 /* For so long after a connection's last packet, a copy of its own SYN may still arrive. */
 #define SYN_DUPLICATE_WINDOW (config.half_second * 5)
 
-static __always_inline int real_replies_pass_here(__u32 real_idx)
+static __always_inline bool real_replies_pass_here(__u32 real_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
 
@@ -36,7 +36,7 @@ static __always_inline void redispatch_begin_handshake(CTX_TYPE *ctx, struct flo
 						       __u32 real_idx, __u32 l4,
 						       enum handshake_kind kind)
 {
-	handshake_stats_on_syn(real_idx, flow->now, 0);
+	handshake_stats_on_syn(real_idx, flow->now, false);
 	if (!DRY_RUN && real_replies_pass_here(real_idx))
 		handshake_store_syn(ctx, flow, real_idx, l4, kind);
 }
@@ -87,7 +87,7 @@ __noinline int redispatch_set_half_open(struct conn_request *req)
 		return 0;
 	WRITE_ONCE(ref.conn->last_seen, req->flow.now);
 	conn_set_state(ref.conn, meta, req->has_data ? ST_SYNACK : ST_SYN_RECV);
-	sync_flag_change(ref.conn, 0);
+	sync_flag_change(ref.conn, false);
 	hs = req->has_data ? handshake_find(&req->flow) : NULL;
 	if (hs)
 		WRITE_ONCE(hs->key, 0);
@@ -135,7 +135,7 @@ __noinline int redispatch_classify_reuse(struct conn_request *req, struct conn *
 {
 	struct real *real = req ? TABLE_AT(reals, req->meta) : NULL;
 	struct handshake *hs;
-	int maybe_duplicate;
+	bool maybe_duplicate;
 
 	if (!conn || !real)
 		return SYN_ORDINARY;
@@ -153,7 +153,7 @@ __noinline int redispatch_classify_reuse(struct conn_request *req, struct conn *
 }
 
 /* Does a server that is running get no new connections? A drained one that may be off is also paused. */
-static __always_inline int real_is_drained(const struct real *real)
+static __always_inline bool real_is_drained(const struct real *real)
 {
 	return (real->flags & (REAL_REMOVED | REAL_LOST | REAL_DRAINED | REAL_DRAIN_EXPIRED)) ==
 		       (REAL_LOST | REAL_DRAINED) &&
@@ -166,7 +166,7 @@ __noinline int redispatch_classify_syn(struct conn_request *req)
 	struct handshake *hs;
 	struct real *real;
 	struct conn_ref ref;
-	int server_accepted;
+	bool server_accepted;
 
 	if (!req || !conn_find_ref(&req->flow, &ref))
 		return SYN_ORDINARY;
@@ -181,7 +181,7 @@ __noinline int redispatch_classify_syn(struct conn_request *req)
 	server_accepted = hs && hs->progress.state == HANDSHAKE_ANSWERED;
 	if (!server_accepted && !real_is_paused_or_down(real) &&
 	    req->flow.now - READ_ONCE(ref.conn->last_seen) >= MIN_SYN_RETRANSMIT_DELAY)
-		handshake_stats_on_syn(req->meta & REAL_MASK, req->flow.now, 1);
+		handshake_stats_on_syn(req->meta & REAL_MASK, req->flow.now, true);
 	/* The server repeats its SYN-ACK when the client repeats its SYN, so the client may be connected by now. */
 	if (req->has_data ||
 	    (real_is_drained(real) && (server_accepted || !real_replies_pass_here(req->meta))))
@@ -227,7 +227,7 @@ __noinline int redispatch_move_conn(struct conn_request *req, __u32 to_idx)
 		redispatch_report_move(hs, req->meta & REAL_MASK);
 		handshake_add_attempt(hs, to_idx, req->flow.now);
 		stats_count_connection(to_idx);
-		handshake_stats_on_syn(to_idx, req->flow.now, 0);
+		handshake_stats_on_syn(to_idx, req->flow.now, false);
 	}
 	return 0;
 }
@@ -245,12 +245,12 @@ __noinline int redispatch_skip_server(struct conn_request *req, __u32 real_idx)
 }
 
 /* Does the client reach this server from the same port through another service? Then the server is skipped. */
-static __always_inline int redispatch_skip_colliding(struct conn_request *req, __u32 real_idx)
+static __always_inline bool redispatch_skip_colliding(struct conn_request *req, __u32 real_idx)
 {
 	if (!conn_collides(req, real_idx))
-		return 0;
+		return false;
 	redispatch_skip_server(req, real_idx);
-	return 1;
+	return true;
 }
 
 /* Only a record that has its answer cannot move the entry. */
@@ -283,7 +283,7 @@ __noinline int redispatch_syn(CTX_TYPE *ctx, struct conn_request *req)
 	} else if (action == SYN_MAYBE_DUPLICATE) {
 		handshake_drop_unanswered(req);
 		redispatch_set_half_open(req);
-		handshake_stats_on_syn(req->meta & REAL_MASK, req->flow.now, 0);
+		handshake_stats_on_syn(req->meta & REAL_MASK, req->flow.now, false);
 	} else if (action == SYN_DROP) {
 		result = -VERDICT_WITHHELD;
 	} else if (action == SYN_KEEP_SERVER) {
@@ -311,7 +311,7 @@ static __always_inline void redispatch_begin_synproxy(struct flow *flow, __u32 r
 
 	if (hs && auth)
 		hs->syn_seq = auth->first_seq - 1;
-	handshake_stats_on_syn(real_idx, flow->now, 0);
+	handshake_stats_on_syn(real_idx, flow->now, false);
 }
 
 /* Follows conn_open(), and returns its result. */
@@ -333,7 +333,7 @@ __noinline int redispatch_on_open(CTX_TYPE *ctx, struct conn_request *req, int r
 		redispatch_report_move(hs, req->previous_idx);
 	handshake_add_attempt(hs, real_idx, req->flow.now);
 	if (hs || req->has_data)
-		handshake_stats_on_syn(real_idx, req->flow.now, 0);
+		handshake_stats_on_syn(real_idx, req->flow.now, false);
 	else
 		redispatch_begin_handshake(ctx, &req->flow, real_idx, req->l4, HANDSHAKE_NEW);
 	return real_idx;

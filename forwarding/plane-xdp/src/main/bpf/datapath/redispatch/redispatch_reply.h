@@ -67,7 +67,7 @@ __noinline int redispatch_match_reply(struct conn_request *req, __u32 real_idx)
 }
 
 /* Can the client have sent nothing but SYNs? Behind the SYN proxy its entry is established from the start. */
-static __always_inline int redispatch_is_undecided(struct handshake *hs, __u32 meta)
+static __always_inline bool redispatch_is_undecided(struct handshake *hs, __u32 meta)
 {
 	if (hs->progress.kind == HANDSHAKE_PROXIED)
 		return hs->progress.state != HANDSHAKE_ANSWERED &&
@@ -159,7 +159,7 @@ __noinline int redispatch_retry_now(struct conn_request *req, struct handshake *
 }
 
 /* The last server has refused for the first time. May another one be back when the client repeats its SYN? */
-static __always_inline int redispatch_awaits_recovery(struct handshake *hs, struct real *real)
+static __always_inline bool redispatch_awaits_recovery(struct handshake *hs, struct real *real)
 {
 	struct service *service = TABLE_AT(services, real->service_idx);
 
@@ -175,8 +175,8 @@ static __always_inline int redispatch_awaits_recovery(struct handshake *hs, stru
  * each refusal counted, the client would be reset before a check can pause the server. So the refusals of one server
  * count only about once a second.
  */
-static __always_inline int redispatch_refusal_too_soon(struct handshake *hs, __u32 real_idx,
-						       __u32 now)
+static __always_inline bool redispatch_refusal_too_soon(struct handshake *hs, __u32 real_idx,
+							__u32 now)
 {
 	return hs->progress.kind == HANDSHAKE_PROXIED &&
 	       hs->refused_mask & handshake_server_bit(hs, real_idx) &&
@@ -188,22 +188,22 @@ static __always_inline int redispatch_refusal_too_soon(struct handshake *hs, __u
  * The entry's server refuses; 1: that is withheld. A client that may not leave it tries it again, until the check has
  * paused it.
  */
-static __always_inline int redispatch_handle_refusal(struct conn_request *req, struct handshake *hs,
-						     __u32 real_idx)
+static __always_inline bool redispatch_handle_refusal(struct conn_request *req,
+						      struct handshake *hs, __u32 real_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
 
 	/* The SYN proxy's own refusal comes after the whole timeout. */
 	if (!real || req->flow.now - hs->progress.syn_sent_at + MAX_CLOCK_SKEW >
 			     config.timeout[ST_SYN_RECV] / 2)
-		return 0;
+		return false;
 	req->retry_now = handshake_stats_on_refusal(real_idx, req->flow.now);
 	if (hs->progress.state == HANDSHAKE_ANSWERED) /* the client may yet get that SYN-ACK */
-		return 0;
+		return false;
 	if (!real_is_paused_or_down(real) || persist_keeps_ftp_sessions(real_idx)) {
 		if (redispatch_refusal_too_soon(hs, real_idx, req->flow.now)) {
 			req->retry_now = 0;
-			return 1;
+			return true;
 		}
 		hs->progress.refusals++;
 		req->retry_now &= redispatch_may_leave_server(real_idx);
@@ -211,39 +211,39 @@ static __always_inline int redispatch_handle_refusal(struct conn_request *req, s
 	hs->refused_mask |= handshake_server_bit(hs, real_idx);
 	if (hs->progress.refusals >= MAX_SERVERS_TRIED ||
 	    hs->progress.tried_count >= MAX_SERVERS_TRIED)
-		return 0;
+		return false;
 	if (!redispatch_next_server(req, hs)) {
 		if (!redispatch_awaits_recovery(hs, real))
-			return 0;
+			return false;
 		req->retry_now = 0;
 	}
 	hs->progress.state = HANDSHAKE_REFUSED;
 	if (req->retry_now)
 		redispatch_retry_now(req, hs, real_idx);
-	return 1;
+	return true;
 }
 
 /* The flow is locked. 1: the answer is withheld. */
-static __always_inline int redispatch_filter_reply_locked(struct conn_request *req,
-							  struct handshake *hs, __u32 real_idx)
+static __always_inline bool redispatch_filter_reply_locked(struct conn_request *req,
+							   struct handshake *hs, __u32 real_idx)
 {
-	int current = redispatch_is_current_server(req, real_idx);
+	bool current = redispatch_is_current_server(req, real_idx);
 
 	if (!req->meta)
-		return 0;
+		return false;
 	if (!redispatch_is_undecided(hs, req->meta))
 		return !current;
 	if (req->event == EV_RST) {
 		if (current)
 			return redispatch_handle_refusal(req, hs, real_idx);
 		hs->refused_mask |= handshake_server_bit(hs, real_idx);
-		return 1;
+		return true;
 	}
 	if (!current &&
 	    (hs->progress.state == HANDSHAKE_ANSWERED || !redispatch_move_back(req, hs, real_idx)))
-		return 1;
+		return true;
 	hs->progress.state = HANDSHAKE_ANSWERED;
-	return 0;
+	return false;
 }
 
 /* Decides about an answer that redispatch_match_reply(); 1: it is withheld. */
@@ -251,7 +251,7 @@ __noinline int redispatch_filter_reply(struct conn_request *req, __u32 real_idx)
 {
 	struct conn_lock *lock = req ? conn_lock(&req->flow) : NULL;
 	struct handshake *hs;
-	int withheld;
+	bool withheld;
 
 	if (!lock)
 		return 1; /* the SYN is repeated */
@@ -265,16 +265,16 @@ __noinline int redispatch_filter_reply(struct conn_request *req, __u32 real_idx)
 }
 
 /* Is it a "destination unreachable" that makes a client give up? Not "fragmentation needed". */
-static __always_inline int icmp_is_unreachable(CTX_TYPE *ctx, __u32 l3, __u32 family)
+static __always_inline bool icmp_is_unreachable(CTX_TYPE *ctx, __u32 l3, __u32 family)
 {
 	__u8 *ip = (__u8 *)CTX_FIELD(ctx, data) + (l3 & 0x1f), *icmp;
 	void *end = (void *)CTX_FIELD(ctx, data_end);
 
 	if ((void *)(ip + 1) > end)
-		return 0;
+		return false;
 	icmp = ip + (family == FAMILY_IPV6 ? sizeof(struct ipv6hdr) : (*ip & 15) * 4);
 	if ((void *)(icmp + 2) > end)
-		return 0;
+		return false;
 	return family == FAMILY_IPV6 ? icmp[0] == 1 : icmp[0] == 3 && icmp[1] != 4;
 }
 

@@ -34,7 +34,7 @@ __noinline int redispatch_synproxy_next_server(struct conn_request *req, struct 
 		return 0;
 	if (!real_is_paused_or_down(real)) {
 		if (hs->progress.state == HANDSHAKE_UNANSWERED)
-			handshake_stats_on_syn(real_idx, req->flow.now, 1);
+			handshake_stats_on_syn(real_idx, req->flow.now, true);
 		return redispatch_attempt_failed(hs, real_idx, req->flow.now)
 			       ? redispatch_next_server(req, hs)
 			       : 0;
@@ -48,9 +48,9 @@ __noinline int redispatch_synproxy_next_server(struct conn_request *req, struct 
 }
 
 /* Describes the port that the client needs at this server; 0: what the old port has prepared does not fit it. */
-static __always_inline int redispatch_synproxy_init_request(struct redispatch_scratch *scratch_area,
-							    struct local_port *old_lport,
-							    __u32 to_idx)
+static __always_inline bool
+redispatch_synproxy_init_request(struct redispatch_scratch *scratch_area,
+				 struct local_port *old_lport, __u32 to_idx)
 {
 	struct service *service = TABLE_AT(services, scratch_area->req.flow.service_idx);
 	struct real *from = TABLE_AT(reals, old_lport->real_idx), *real = TABLE_AT(reals, to_idx);
@@ -62,7 +62,7 @@ static __always_inline int redispatch_synproxy_init_request(struct redispatch_sc
 	    (delivery_method(old_lport)
 		     ? source->addr_method != delivery_method(old_lport)
 		     : source->header_reserve && real_is_synproxy_nat(old_lport->real_idx)))
-		return 0;
+		return false;
 	fnat->flow = scratch_area->req.flow;
 	fnat->real_idx = to_idx;
 	fnat->protocol = IPPROTO_TCP;
@@ -70,7 +70,7 @@ static __always_inline int redispatch_synproxy_init_request(struct redispatch_sc
 					    service->port && old_lport->server_port == from->port
 						    ? service->port
 						    : old_lport->server_port);
-	return 1;
+	return true;
 }
 
 /* Makes the locked port of scratch_area->fnat wait as the old one does. */
@@ -106,7 +106,7 @@ __noinline int redispatch_synproxy_copy_lport(struct redispatch_scratch *scratch
 		       old_lport->first_seq);
 	synproxy_set_waiting(lport, proxy, &scratch_area->auth, old_proxy->syn_sent_at,
 			     old_proxy->client_tsval);
-	lport_set_slow_path(lport, 1);
+	lport_set_slow_path(lport, true);
 	lport_set_client(lport, &fnat->flow);
 	lport_publish(lport, fnat->flow.key);
 	return 1;

@@ -43,7 +43,7 @@ __noinline int acl_is_on_block_list(struct flow *flow)
 	return bpf_map_lookup_elem(&blocks, &key) ? 1 : 0;
 }
 
-static __always_inline int acl_is_blocked(struct flow *flow)
+static __always_inline bool acl_is_blocked(struct flow *flow)
 {
 	return unlikely(config.features & FEATURE_BLOCK_LIST) && acl_is_on_block_list(flow);
 }

@@ -81,13 +81,13 @@ static __always_inline struct endpoint *endpoint_scratch(void)
 	return SCRATCH(SCRATCH_ENDPOINT, struct endpoint);
 }
 
-static __always_inline int addr_equal(const struct address *a, const struct address *b)
+static __always_inline bool addr_equal(const struct address *a, const struct address *b)
 {
 	return load_u64(&a->word[0]) == load_u64(&b->word[0]) &&
 	       load_u64(&a->word[2]) == load_u64(&b->word[2]);
 }
 
-static __always_inline int endpoint_matches(const struct endpoint *ep, __u32 index)
+static __always_inline bool endpoint_matches(const struct endpoint *ep, __u32 index)
 {
 	if (ep->is_server) {
 		struct real *real = TABLE_AT(reals, index);

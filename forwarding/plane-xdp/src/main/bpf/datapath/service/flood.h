@@ -30,13 +30,13 @@ struct flood_meter {
 PERCPU_MAP(paces, struct flood_meter, 1);
 
 /* Counts a new flow. Is there a flood? It ends with the first period that has fewer. */
-static __always_inline int flood_count_syn(__u32 now)
+static __always_inline bool flood_count_syn(__u32 now)
 {
 	__u32 zero = 0, age;
 	struct flood_meter *meter = bpf_map_lookup_elem(&paces, &zero);
 
 	if (!meter)
-		return 0;
+		return false;
 	age = now - meter->period_start;
 	if (unlikely(age >= FLOOD_PERIOD)) {
 		meter->was_flood = age < 2 * FLOOD_PERIOD && meter->count > FLOOD_THRESHOLD;
@@ -47,10 +47,10 @@ static __always_inline int flood_count_syn(__u32 now)
 	return meter->was_flood || meter->count > FLOOD_THRESHOLD;
 }
 
-static __always_inline int sched_is_deterministic(struct service *service)
+static __always_inline bool sched_is_deterministic(struct service *service)
 {
-	return !!(SERVICE_RING(service, READ_ONCE(service->active_ring) & 1)->policy &
-		  POLICY_DETERMINISTIC);
+	return SERVICE_RING(service, READ_ONCE(service->active_ring) & 1)->policy &
+	       POLICY_DETERMINISTIC;
 }
 
 /* From now on the client's ACK may open the connection. */
@@ -62,7 +62,7 @@ static __always_inline void flood_mark_stateless(struct service *service, __u32 
 }
 
 /* May the client's SYN have been forwarded without an entry? */
-static __always_inline int flood_was_stateless(struct service *service, __u32 now)
+static __always_inline bool flood_was_stateless(struct service *service, __u32 now)
 {
 	__u32 last = READ_ONCE(service->last_stateless_syn);
 

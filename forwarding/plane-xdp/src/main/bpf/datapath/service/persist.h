@@ -84,13 +84,13 @@ __noinline int persist_keeps_ftp_sessions(__u32 real_idx)
 }
 
 /* One that the sweep prolonged by a minute may have been seen in the future: its age is negative. */
-static __always_inline int persist_template_is_valid(__u32 real_idx, struct service *service,
-						     __u32 age)
+static __always_inline bool persist_template_is_valid(__u32 real_idx, struct service *service,
+						      __u32 age)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
 
 	if (!real || ((__s32)age > 0 && age > service->persistence + 4 * config.half_second))
-		return 0;
+		return false;
 	if (real->flags & (REAL_REMOVED | REAL_LOST | REAL_DRAINED))
 		return persist_keeps_ftp_sessions(real_idx);
 	return real->weight || !(config.knobs & KNOB_EXPIRE_QUIESCENT);
@@ -101,13 +101,13 @@ static __always_inline int persist_template_is_valid(__u32 real_idx, struct serv
  * stays unless the service says otherwise: the server may live on for those that it has. What opens
  * one, and what knows no end, has nothing to lose.
  */
-static __always_inline int conn_leaves_lost_server(struct conn_request *req, struct real *real)
+static __always_inline bool conn_leaves_lost_server(struct conn_request *req, struct real *real)
 {
 	__u32 service_idx = real->service_idx, flags;
 	struct service *service;
 
 	if (likely(!(real->flags & REAL_LOST)))
-		return 0;
+		return false;
 	service = TABLE_AT(services, service_idx);
 	flags = service && !(real->flags & REAL_DRAINED) ? service->flags : 0;
 	if (real->flags & REAL_DRAIN_EXPIRED)
@@ -164,8 +164,8 @@ static __always_inline struct service *persist_service(struct conn_request *req)
 }
 
 /* The caller holds the lock of the connection; that of the template may be the same one. */
-static __always_inline int persist_needs_separate_lock(struct flow *template,
-						       struct conn_request *req)
+static __always_inline bool persist_needs_separate_lock(struct flow *template,
+							struct conn_request *req)
 {
 	return conn_lock_index(template) != conn_lock_index(&req->flow);
 }
@@ -212,7 +212,7 @@ __noinline int persist_find_template(struct conn_request *req)
 
 		WRITE_IF_CHANGED(conn->last_seen, template->now);
 		if (sync_was_idle(idle))
-			sync_flag_change(conn, 0);
+			sync_flag_change(conn, false);
 		persist_unlock(req);
 		return meta & REAL_MASK;
 	}
@@ -246,7 +246,7 @@ static __always_inline void persist_assure_template(struct conn_request *req)
 	conn = conn_find(TABLE_MAIN, &req->template, &meta);
 	if (conn && conn_state(meta) == ST_TEMPLATE) {
 		conn_set_state(conn, meta, ST_TEMPLATE_ASSURED);
-		sync_flag_change(conn, 0);
+		sync_flag_change(conn, false);
 	}
 }
 

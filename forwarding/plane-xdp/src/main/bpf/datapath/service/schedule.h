@@ -56,8 +56,8 @@ __noinline int defense_should_drop(__u32 rate)
 }
 
 /* Fills in the ring and the client; 0: there is no server. */
-static __always_inline int sched_request_init(struct sched_request *sched, struct service *service,
-					      struct flow *flow, __u64 destination)
+static __always_inline bool sched_request_init(struct sched_request *sched, struct service *service,
+					       struct flow *flow, __u64 destination)
 {
 	struct sched_ring *ring;
 

@@ -76,7 +76,7 @@ static __always_inline __u32 sip_scan_call_id(struct sip_message *msg, __u8 ch)
 
 static __always_inline __u32 sip_next_state(struct sip_message *msg, __u32 state, __u8 ch)
 {
-	int blank = ch == ' ' || ch == '\t';
+	bool blank = ch == ' ' || ch == '\t';
 
 	if (state < CALL_ID_NAME_LEN)
 		return sip_scan_name(state, ch);

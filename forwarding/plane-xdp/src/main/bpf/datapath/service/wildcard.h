@@ -30,24 +30,24 @@ struct mark_rule_input {
 	__u8 family;
 };
 
-static __always_inline int mark_rule_address_differs(__u32 a[4], __u32 b[4], __u32 mask[4])
+static __always_inline bool mark_rule_address_differs(__u32 a[4], __u32 b[4], __u32 mask[4])
 {
 	return ((a[0] ^ b[0]) & mask[0]) | ((a[1] ^ b[1]) & mask[1]) | ((a[2] ^ b[2]) & mask[2]) |
 	       ((a[3] ^ b[3]) & mask[3]);
 }
 
-static __always_inline int mark_rule_matches(struct mark_rule *rule, struct mark_rule_input *input)
+static __always_inline bool mark_rule_matches(struct mark_rule *rule, struct mark_rule_input *input)
 {
 	if (rule->family != input->family || (rule->protocol && rule->protocol != input->protocol))
-		return 0;
+		return false;
 	if (rule->ifindex && input->ifindex && rule->ifindex != input->ifindex)
-		return 0;
+		return false;
 	if (input->source_port < rule->source_ports[0] ||
 	    input->source_port > rule->source_ports[1])
-		return 0;
+		return false;
 	if (input->destination_port < rule->destination_ports[0] ||
 	    input->destination_port > rule->destination_ports[1])
-		return 0;
+		return false;
 	return !mark_rule_address_differs(input->source, rule->source, rule->source_mask) &&
 	       !mark_rule_address_differs(input->destination, rule->destination,
 					  rule->destination_mask);
@@ -120,7 +120,7 @@ static __always_inline __u32 svc_match_mark(struct packet *pkt)
 	return service_idx;
 }
 
-static __always_inline int svc_is_ftp_data_port(__u8 protocol, __u16 destination_port)
+static __always_inline bool svc_is_ftp_data_port(__u8 protocol, __u16 destination_port)
 {
 	__u32 port = bpf_ntohs(destination_port);
 

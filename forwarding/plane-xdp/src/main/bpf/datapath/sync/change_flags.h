@@ -16,13 +16,13 @@
 #include "../../include/maps.h"
 
 /* Never true while config.sync_idle_threshold is 0. */
-static __always_inline int sync_was_idle(__u32 idle)
+static __always_inline bool sync_was_idle(__u32 idle)
 {
 	return idle > config.sync_idle_threshold - 1;
 }
 
 /* from_peer: the entry is another director's. Entries of the embryonic table are ignored. */
-static __always_inline void sync_flag_change(struct conn *conn, int from_peer)
+static __always_inline void sync_flag_change(struct conn *conn, bool from_peer)
 {
 	struct way_flags *flags;
 	__u64 way, bit, *word;

@@ -41,7 +41,7 @@ struct migrated_conn {
 	__u8 kind;
 };
 
-static __always_inline int migrate_is_from_peer(const struct migrated_conn *copy)
+static __always_inline bool migrate_is_from_peer(const struct migrated_conn *copy)
 {
 	return copy->kind == MIGRATED_FROM_PEER || copy->kind == MIGRATED_UNDATED;
 }
@@ -53,7 +53,7 @@ static __always_inline int migrate_is_from_peer(const struct migrated_conn *copy
 #define MIGRATE_ONE_RECYCLED 0x100
 
 /* Kept in case it lives, by a time in the future: SharedConnections.keepOrphans(). */
-static __always_inline int migrate_is_orphan(struct conn *conn, __u32 meta, __u32 now)
+static __always_inline bool migrate_is_orphan(struct conn *conn, __u32 meta, __u32 now)
 {
 	return conn_state(meta) == ST_CLOSE &&
 	       (__s32)(READ_ONCE(conn->last_seen) - now) > MAX_CLOCK_SKEW;
@@ -74,7 +74,7 @@ static __always_inline __u32 migrate_other_conn_tolerance(const struct migrated_
  * handshake, so an older copy from the former master belongs to the client's previous connection, even if both went to
  * the same server. A handshake is in the main table if its SYN has met a half-closed entry.
  */
-static __always_inline int migrate_is_just_opened(enum conn_table table, __u32 meta)
+static __always_inline bool migrate_is_just_opened(enum conn_table table, __u32 meta)
 {
 	return config.knobs & KNOB_AWAITING_SYNC &&
 	       (table == TABLE_EMBRYONIC || state_is_new_established(conn_state(meta)) ||
@@ -82,25 +82,25 @@ static __always_inline int migrate_is_just_opened(enum conn_table table, __u32 m
 }
 
 /* 0: this table has an entry of the flow that is as new; an older one is deleted. */
-static __always_inline int migrate_delete_older(enum conn_table table, struct flow *flow,
-						const struct migrated_conn *copy, __u32 tolerance)
+static __always_inline bool migrate_delete_older(enum conn_table table, struct flow *flow,
+						 const struct migrated_conn *copy, __u32 tolerance)
 {
 	__u32 meta;
 	struct conn *conn = conn_find(table, flow, &meta);
 
 	if (!conn)
-		return 1;
+		return true;
 	if (tolerance && !state_is_template(copy->state) &&
 	    ((meta & REAL_MASK) != copy->real_idx || migrate_is_just_opened(table, meta)))
 		tolerance = migrate_other_conn_tolerance(copy);
 	if ((__s32)(flow->last_seen + tolerance - READ_ONCE(conn->last_seen)) <= 0 &&
 	    !migrate_is_orphan(conn, meta, flow->now))
-		return 0;
+		return false;
 	conn_delete(conn, flow->key);
-	return 1;
+	return true;
 }
 
-static __always_inline int real_is_nat(__u32 real_idx)
+static __always_inline bool real_is_nat(__u32 real_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
 
@@ -108,15 +108,15 @@ static __always_inline int real_is_nat(__u32 real_idx)
 }
 
 /* 0: its service is gone. */
-static __always_inline int migrate_flow_init(struct flow *flow, const struct migrated_conn *copy)
+static __always_inline bool migrate_flow_init(struct flow *flow, const struct migrated_conn *copy)
 {
 	struct service *service = TABLE_AT(services, copy->service_idx);
 
 	if (!service)
-		return 0;
+		return false;
 	flow_init(flow, service->family, &copy->client, copy->port, copy->service_idx, clock_now());
 	flow->last_seen = copy->last_seen;
-	return 1;
+	return true;
 }
 
 /* The flow's entry is new, and the same client may have had a local port at its place before. */
@@ -133,23 +133,24 @@ __noinline int migrate_clear_lport(struct flow *flow)
  * Does a peer's handshake, or the template that it implies, bring no news? It may come late, or be replayed, and must
  * not change an established connection.
  */
-static __always_inline int migrate_is_redundant(struct flow *flow, const struct migrated_conn *copy)
+static __always_inline bool migrate_is_redundant(struct flow *flow,
+						 const struct migrated_conn *copy)
 {
 	__u32 meta;
 	struct conn *conn = conn_find(TABLE_MAIN, flow, &meta);
 
 	if (!conn || conn_is_expired(meta, flow->now - READ_ONCE(conn->last_seen)))
-		return 0;
+		return false;
 	if (!state_is_template(copy->state))
 		return state_is_active(conn_state(meta));
 	if ((meta & REAL_MASK) != copy->real_idx)
-		return 0;
+		return false;
 	if ((__s32)(flow->last_seen - READ_ONCE(conn->last_seen)) > 0)
 		WRITE_ONCE(conn->last_seen, flow->last_seen);
-	return 1;
+	return true;
 }
 
-static __always_inline int migrate_is_handshake(const struct migrated_conn *copy)
+static __always_inline bool migrate_is_handshake(const struct migrated_conn *copy)
 {
 	return copy->kind == MIGRATED_HALF_OPEN || copy->kind == MIGRATED_RECORDED;
 }
@@ -180,7 +181,7 @@ static __always_inline __s32 migrate_max_lag(const struct migrated_conn *copy)
 __noinline int migrate_is_completed_here(struct flow *flow, struct migrated_conn *copy)
 {
 	__u32 meta;
-	int may_race = copy && migrate_is_from_peer(copy) && state_is_active(copy->state);
+	bool may_race = copy && migrate_is_from_peer(copy) && state_is_active(copy->state);
 	struct conn *conn = flow && copy && (may_race || copy->kind == MIGRATED_RECORDED)
 				    ? conn_find(TABLE_MAIN, flow, &meta)
 				    : NULL;
@@ -214,7 +215,7 @@ __noinline int migrate_merge_handshake(struct flow *flow, struct migrated_conn *
 }
 
 /* A failover loses nothing if such a copy has found no room. */
-static __always_inline int migrate_is_dispensable(const struct migrated_conn *copy)
+static __always_inline bool migrate_is_dispensable(const struct migrated_conn *copy)
 {
 	return migrate_is_from_peer(copy) && state_is_closed(copy->state);
 }
@@ -280,8 +281,8 @@ __noinline int migrate_delete_previous_conn(struct flow *flow, __u32 real_idx, _
 }
 
 /* Enters the flow, which is locked, unless what is here is as new. other_port: than the entry has. An enum insert_result. */
-static __always_inline int migrate_insert_if_newer(struct flow *flow,
-						   const struct migrated_conn *copy, int other_port)
+static __always_inline int
+migrate_insert_if_newer(struct flow *flow, const struct migrated_conn *copy, bool other_port)
 {
 	__u32 tolerance = !migrate_is_from_peer(copy) ? 0
 			  : other_port		      ? migrate_other_conn_tolerance(copy)
@@ -335,7 +336,7 @@ __noinline int migrate_conn(struct migrated_conn *copy)
 	     migrate_has_lport_to(&flow, copy->real_idx)))
 		result = INSERT_OK;
 	else
-		result = migrate_insert_if_newer(&flow, copy, 0);
+		result = migrate_insert_if_newer(&flow, copy, false);
 	conn_unlock(lock);
 	if (real_is_nat(copy->real_idx))
 		nat_hint_store(&flow, copy->real_idx); /* else its next reply would go through all services */

@@ -39,7 +39,7 @@ struct evict_scan {
 	__u32 count;
 };
 
-static __always_inline int state_is_closed(__u32 state)
+static __always_inline bool state_is_closed(__u32 state)
 {
 	return state == ST_TIME_WAIT || state == ST_CLOSE || state == ST_SCTP_CLOSED;
 }

@@ -45,7 +45,7 @@ enum port_outcome {
 
 #define MIGRATE_PORT_BATCH 48
 
-static __always_inline int migrate_is_served_by_peer(struct conn *conn)
+static __always_inline bool migrate_is_served_by_peer(struct conn *conn)
 {
 	struct service *service = TABLE_AT(services, READ_ONCE(conn->key) >> SERVICE_SHIFT);
 
@@ -57,7 +57,7 @@ static __always_inline int migrate_is_served_by_peer(struct conn *conn)
  * If it serves the holder's service, it may also have seen the end of an established connection, whose report we have
  * missed or get later.
  */
-static __always_inline int migrate_owner_yields_lport(struct conn *conn, struct flow *flow)
+static __always_inline bool migrate_owner_yields_lport(struct conn *conn, struct flow *flow)
 {
 	__u32 state = conn_state(READ_ONCE(conn->meta));
 	__s32 older_by = flow->last_seen - READ_ONCE(conn->last_seen);
@@ -65,7 +65,7 @@ static __always_inline int migrate_owner_yields_lport(struct conn *conn, struct 
 	if (state_is_half_open(state))
 		return older_by >= 0;
 	if (state_is_closed(state) || (older_by >= 0 && migrate_is_served_by_peer(conn)))
-		return 1;
+		return true;
 	return older_by > (__s32)config.half_second && !state_is_active(state);
 }
 
@@ -80,7 +80,8 @@ __noinline int migrate_lock_lport(struct flow *flow, __u32 slot, __u32 port, __u
 	struct conn_ref ref;
 	struct conn_lock *lock = NULL;
 	__u64 key;
-	int owned, outcome = OUTCOME_TABLE_FULL;
+	bool owned;
+	int outcome = OUTCOME_TABLE_FULL;
 
 	if (!flow || !lport)
 		return OUTCOME_TABLE_FULL;
@@ -216,7 +217,8 @@ __noinline int migrate_conn_with_lport(struct migrated_port *port_copy)
 {
 	struct flow flow = {}; /* on the stack, as in rehash_entry() */
 	struct conn_lock *lock;
-	int result, same_port, outcome = OUTCOME_TABLE_FULL;
+	int result, outcome = OUTCOME_TABLE_FULL;
+	bool same_port;
 
 	if (!port_copy || !migrate_flow_init(&flow, &port_copy->conn))
 		return OUTCOME_TABLE_FULL;

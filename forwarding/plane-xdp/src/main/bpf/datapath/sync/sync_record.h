@@ -34,13 +34,13 @@ static __always_inline struct pending_record_state *sync_pending_scratch(void)
 	return bpf_map_lookup_elem(&due_records, &zero);
 }
 
-static __always_inline int sync_records_enabled(void)
+static __always_inline bool sync_records_enabled(void)
 {
 	return config.knobs & KNOB_SYNC_RECORDS;
 }
 
 /* A pause lasts until a whole period has had fewer handshakes. */
-static __always_inline int sync_records_paused(struct sync_state *sync, __u32 now)
+static __always_inline bool sync_records_paused(struct sync_state *sync, __u32 now)
 {
 	return time_is_within(READ_ONCE(sync->paused_at), now, 2 * config.half_second);
 }

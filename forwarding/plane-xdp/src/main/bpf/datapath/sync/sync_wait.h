@@ -64,7 +64,7 @@ __noinline int sync_wait_track(__u64 key, __u32 now, __u32 expired)
 	return !expired;
 }
 
-static __always_inline int sync_is_enabled(void)
+static __always_inline bool sync_is_enabled(void)
 {
 	return !DRY_RUN && config.knobs & KNOB_SYNC_ENABLED;
 }
@@ -80,7 +80,7 @@ __noinline int sync_request_should_wait(__u64 key, __u32 now, __u32 event)
 	return sync_wait_track(key, now, 0);
 }
 
-static __always_inline int sync_peers_are_opening(__u32 now)
+static __always_inline bool sync_peers_are_opening(__u32 now)
 {
 	struct sync_state *sync = sync_state_get();
 

@@ -63,13 +63,13 @@ static __always_inline __s64 shared_cookie_make(struct cookie_input *in, __u32 m
 	return shared_cookie_sign(in);
 }
 
-static __always_inline int shared_cookie_is_valid(struct cookie_input *in, __u32 cookie)
+static __always_inline bool shared_cookie_is_valid(struct cookie_input *in, __u32 cookie)
 {
 	struct sync_state *sync = sync_state_get();
 	__u32 earliest, later;
 
 	if (!sync || !(READ_ONCE(sync->cookie_keys) >> (cookie >> COOKIE_KEY_BIT & 1) & 1))
-		return 0;
+		return false;
 	earliest = shared_cookie_period(sync) - 1;
 	later = ((cookie >> COOKIE_PERIOD_BIT) - earliest) & 3;
 	in->period = earliest + later;

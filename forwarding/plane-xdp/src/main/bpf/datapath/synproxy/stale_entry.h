@@ -39,8 +39,8 @@ static __always_inline struct local_port *synproxy_find_entry_lport(struct flow 
  * stores the client's first sequence number, but the server's cookie and the offsets still add up to ours. The kernel
  * accepts the neighbors of its cookie, too.
  */
-static __always_inline int synproxy_lport_has_cookie(const struct local_port *lport,
-						     const struct synproxy_auth *auth)
+static __always_inline bool synproxy_lport_has_cookie(const struct local_port *lport,
+						      const struct synproxy_auth *auth)
 {
 	__u32 cookie;
 
@@ -146,7 +146,7 @@ __noinline int synproxy_resolve_entry(struct synproxy_packet *spkt, __u32 family
  * VERDICT_COLLISION if it is dropped, and VERDICT_NO_CONNECTION if its flow has no entry and it has no cookie.
  */
 static __always_inline __u32 synproxy_finish_cookie_check(struct synproxy_packet *spkt,
-							  __u32 family, int verified)
+							  __u32 family, bool verified)
 {
 	struct synproxy_auth *auth = synproxy_auth_scratch();
 	int match;

@@ -215,8 +215,8 @@ static __always_inline __s64 synproxy_kernel_cookie(struct synproxy_packet *spkt
 }
 
 /* Has the kernel made it for a SYN with this sequence number? */
-static __always_inline int synproxy_is_kernel_cookie(struct synproxy_packet *spkt, __u32 family,
-						     __u32 syn_seq, __u32 cookie)
+static __always_inline bool synproxy_is_kernel_cookie(struct synproxy_packet *spkt, __u32 family,
+						      __u32 syn_seq, __u32 cookie)
 {
 	spkt->tcp.seq = bpf_htonl(COOKIE_INPUT_SEQ(syn_seq) + 1);
 	spkt->tcp.ack_seq = bpf_htonl(cookie + 1);
@@ -271,9 +271,9 @@ __noinline int synproxy_is_shared_cookie(struct synproxy_packet *spkt, __u32 fam
 }
 
 /* The answer to a client's SYN; 0: there is none. */
-static __always_inline int synproxy_build_client_synack(struct synproxy_packet *spkt,
-							struct tcp_adjust *adj, __u32 family,
-							__u32 now)
+static __always_inline bool synproxy_build_client_synack(struct synproxy_packet *spkt,
+							 struct tcp_adjust *adj, __u32 family,
+							 __u32 now)
 {
 	struct synproxy_auth *auth = synproxy_auth_scratch();
 	__u32 syn_options = 0, tsval;
@@ -283,7 +283,7 @@ static __always_inline int synproxy_build_client_synack(struct synproxy_packet *
 	if (cookie < 0)
 		cookie = synproxy_kernel_cookie(spkt, family, adj->seq, adj->mss);
 	if (cookie < 0 || !auth)
-		return 0;
+		return false;
 	if (adj->tsval)
 		syn_options = SYN_OPT_TIMESTAMPS | (adj->sack ? SYN_OPT_SACK : 0) |
 			      (adj->wscale ? adj->wscale - 1 : SYN_OPT_NO_WSCALE);
@@ -296,7 +296,7 @@ static __always_inline int synproxy_build_client_synack(struct synproxy_packet *
 	synproxy_write_syn_options(
 		spkt, synproxy_advertised_mss(family, auth->challenged_key >> SERVICE_SHIFT),
 		syn_options, SYNPROXY_WSCALE, tsval, adj->tsval);
-	return 1;
+	return true;
 }
 
 /* The number of the segment size that the client's SYN named. After a minute's end nobody knows: the smallest. */
@@ -324,21 +324,21 @@ static __always_inline int synproxy_decode_cookie(struct synproxy_packet *spkt, 
 }
 
 /* Does the ACK bring a cookie of ours? Then its client is proven. */
-static __always_inline int synproxy_verify_ack(struct synproxy_packet *spkt, struct tcp_adjust *adj,
-					       __u32 family)
+static __always_inline bool synproxy_verify_ack(struct synproxy_packet *spkt,
+						struct tcp_adjust *adj, __u32 family)
 {
 	struct synproxy_auth *auth = synproxy_auth_scratch();
 	__u32 cookie = adj->ack_seq - 1, syn_seq = adj->seq - 1;
 	int mss_idx;
 
 	if (!auth)
-		return 0;
+		return false;
 	mss_idx = synproxy_decode_cookie(spkt, family, syn_seq, cookie);
 	/* Where the ACK got lost, a probe of the closed window is next; Linux gives it the SYN's own number. */
 	if (mss_idx < 0)
 		mss_idx = synproxy_decode_cookie(spkt, family, ++syn_seq, cookie);
 	if (mss_idx < 0)
-		return 0;
+		return false;
 	auth->cookie = cookie;
 	auth->cookie_tsval = adj->tsecr;
 	auth->first_seq = syn_seq + 1;
@@ -346,7 +346,7 @@ static __always_inline int synproxy_verify_ack(struct synproxy_packet *spkt, str
 	auth->syn_options = mss_idx << SYN_OPT_MSS_SHIFT |
 			    (adj->tsval ? adj->tsecr & SYN_OPT_TSVAL_MASK : SYN_OPT_NO_WSCALE);
 	auth->verified_key = auth->challenged_key;
-	return 1;
+	return true;
 }
 
 /* The SYN to the server. tsval: the client's timestamp */

@@ -42,7 +42,7 @@ static __always_inline struct synproxy_auth *synproxy_auth_scratch(void)
 	return bpf_map_lookup_elem(&proofs, &zero);
 }
 
-static __always_inline int synproxy_is_verified(struct flow *flow)
+static __always_inline bool synproxy_is_verified(struct flow *flow)
 {
 	struct synproxy_auth *auth = synproxy_auth_scratch();
 
