@@ -1,10 +1,12 @@
 package dev.sluice.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.check.conversation.DnsExchange;
 import dev.sluice.check.conversation.EchoExchange;
 import dev.sluice.config.model.check.Checker;
+import dev.sluice.linux.Accounts;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -185,6 +187,7 @@ class DatagramCheckTest {
 
   @Test
   void loopbackAnswersAnEcho() {
+    assumeTrue(Accounts.effectiveUid() == 0, "opens an ICMP socket: needs root");
     CheckResult r = result(new Checker.Ping(Checks.to(0, LONG), Checks.quick()));
     assertThat(r.evidence()).isEqualTo("echo reply");
     assertThat(r.up()).isTrue();

@@ -8,6 +8,7 @@ import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.Accounts;
 import dev.sluice.lvs.ServiceTable;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -41,7 +42,9 @@ class StrandedConnectionsTest {
   @BeforeEach
   void trackTheProgram() {
     configure(FLOATING);
-    assumeTrue(stranded.count().resettable(), "needs root and CONFIG_INET_DIAG_DESTROY");
+    assumeTrue(
+        Accounts.effectiveUid() == 0 && stranded.count().resettable(),
+        "needs root and CONFIG_INET_DIAG_DESTROY");
   }
 
   @AfterEach
