@@ -1,5 +1,24 @@
 // SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0)
-/* The plane at tc (tcx or clsact ingress), where frames may be large and offloads are kept. */
+/*
+ * sluice_tc: the programs of the load balancer's data plane at the tc hook (tcx or clsact). sluice_xdp.bpf.c has the
+ * same for XDP. At tc a frame may hold many packets (GRO, GSO), and its segmentation and checksum offloads are
+ * preserved.
+ *
+ * A frame that arrives on a device takes this path:
+ *
+ * 1. sluice_tc(), the entry program, runs the fast path (hooks/fast_path.h), which forwards most packets.
+ * 2. For any other packet it tail-calls the slow path, sluice_tc4() or sluice_tc6(). Their body, tc_slow_path(), runs
+ *    the shared pipeline (datapath/packet/pipeline.h) and acts on its verdict: it sends the packet, passes it to the
+ *    kernel, or drops it.
+ * 3. For ICMP, full NAT, the SYN proxy and a few other cases, the slow path tail-calls a further program
+ *    (include/hook.h).
+ *
+ * The end of the file has more entry programs. sluice_send() runs on devices that use XDP, and sends the packets that
+ * XDP cannot. The others handle devices without Ethernet, and clients and servers on this host (hooks/tc_local.h).
+ *
+ * The shared code reaches the hook through the CTX_ macros and ctx_ functions, so this file defines those before it
+ * includes the headers that use them. TC_ACT_UNSPEC passes a packet on to other tc programs and to the kernel.
+ */
 #include <linux/bpf.h>
 #include <linux/pkt_cls.h>
 #include <bpf/bpf_helpers.h>
@@ -12,22 +31,25 @@
 #define CTX_HOOK FROM_TC
 #define CTX_ACT_DROP TC_ACT_SHOT
 #define CTX_FRAME_LEN(skb) ((skb)->len)
-/* Among these flags of a next hop only HOP_RESOLVED may be set, or the packet cannot leave here. */
+/* The fast path can send to a next hop only if, of these flags, exactly HOP_RESOLVED is set. */
 #define CTX_HOP_FLAGS (HOP_RESOLVED | HOP_LOCAL | HOP_IPSEC)
 
+/* Returns true, because tc can redirect to any device. */
 static __always_inline bool ctx_can_redirect_to(__u32 ifindex)
 {
 	return true;
 }
 
 /*
- * Marks in skb->cb of packets that leave this machine and go to the full program. With the seed, as a mark
- * may still be there where the packet comes in again by another machine's plane.
+ * The marks in skb->cb[0] with which the egress programs flag a packet before they tail-call the slow path. They depend
+ * on the secret seed, because the mark may still be there when the packet enters another director's data plane, as in
+ * network namespaces on one kernel.
  */
 #define CB_EGRESS ((__u32)config.seed ^ 1)
-#define CB_EGRESS_NO_ETH ((__u32)config.seed ^ 2) /* we added its frame header */
+/* Like CB_EGRESS, for a packet to which a dummy Ethernet header was added. */
+#define CB_EGRESS_NO_ETH ((__u32)config.seed ^ 2)
 
-/* Does the packet leave this machine, with such a mark? */
+/* Returns whether the packet is leaving this host and came from one of the egress programs. */
 static __always_inline bool ctx_is_egress(struct __sk_buff *skb)
 {
 	__u32 mark = skb->cb[0];
@@ -36,6 +58,10 @@ static __always_inline bool ctx_is_egress(struct __sk_buff *skb)
 	       (mark == CB_EGRESS || mark == CB_EGRESS_NO_ETH);
 }
 
+/*
+ * Makes the first `bytes` bytes of the frame, or all of a shorter frame, accessible between data and data_end.
+ * Invalidates packet pointers.
+ */
 static __always_inline void ctx_pull(struct __sk_buff *skb, __u32 bytes)
 {
 	__u32 linear = skb->data_end - skb->data;
@@ -44,7 +70,7 @@ static __always_inline void ctx_pull(struct __sk_buff *skb, __u32 bytes)
 		bpf_skb_pull_data(skb, skb->len < bytes ? skb->len : bytes);
 }
 
-/* Copies at most so many bytes of the packet from there on; returns how many. */
+/* Copies up to max_len bytes of the frame, starting at `offset`, to `to`. Returns the number of bytes copied. */
 static __always_inline __u32 ctx_load_bytes(struct __sk_buff *skb, __u32 offset, __u8 *to,
 					    __u32 max_len)
 {
@@ -52,7 +78,7 @@ static __always_inline __u32 ctx_load_bytes(struct __sk_buff *skb, __u32 offset,
 
 	if (offset >= skb->len)
 		return 0;
-	/* The verifier loses its limits. */
+	/* The verifier loses track of the bounds here, so they are established again. */
 	bytes = verifier_bound_length(bytes > max_len ? max_len : bytes, max_len);
 	if (!bytes || bpf_skb_load_bytes(skb, offset, to, bytes))
 		return 0;
@@ -76,7 +102,11 @@ static __always_inline __u32 ctx_load_bytes(struct __sk_buff *skb, __u32 offset,
 #define PACKET_HOST 0
 #define PACKET_OTHERHOST 3
 
-/* Finds a reply's route. VERDICT_REPLY, or why it cannot be sent. */
+/*
+ * Looks up the route from the VIP to the client, and writes the MAC addresses if they are known. Stores the lookup's
+ * result in *ret, and the egress ifindex in *device. Returns VERDICT_REPLY, or the verdict that says why the reply
+ * cannot be sent.
+ */
 static __always_inline __u32 tc_route_reply(struct __sk_buff *skb, struct packet *pkt, int *ret,
 					    __u32 *device)
 {
@@ -96,8 +126,9 @@ static __always_inline __u32 tc_route_reply(struct __sk_buff *skb, struct packet
 }
 
 /*
- * Does the reply leave this machine by the way that the kernel chose? Not where that was chosen for a packet
- * from another address, and an IPsec policy may be for the virtual one.
+ * Returns whether the reply can keep the route that the kernel has already chosen, as the reply of a server on this
+ * host normally can. It cannot if an IPsec policy may apply: the kernel routed the packet with the server's source
+ * address, and the policy may be for the VIP.
  */
 static __always_inline bool tc_reply_keeps_route(struct __sk_buff *skb, struct packet *pkt)
 {
@@ -107,18 +138,22 @@ static __always_inline bool tc_reply_keeps_route(struct __sk_buff *skb, struct p
 				: !ipsec_may_apply(&pkt->ip->daddr, FAMILY_IPV4, IPSEC_TO);
 }
 
+/*
+ * Rewrites a NAT server's reply so that it comes from the VIP, and sends it to the client. Returns VERDICT_REPLY and
+ * sets *action, or returns the verdict that says why the reply cannot be sent.
+ */
 static __always_inline __u32 tc_send_reply(struct __sk_buff *skb, struct packet *pkt, int *action)
 {
 	int ret = BPF_FIB_LKUP_RET_SUCCESS;
 	bool keeps_route = tc_reply_keeps_route(skb, pkt);
 	__u32 device = 0, verdict;
 
-	/* The kernel has already routed what leaves this machine. */
+	/* A packet at egress has already been routed by the kernel. */
 	verdict = keeps_route ? VERDICT_REPLY : tc_route_reply(skb, pkt, &ret, &device);
 	if (verdict != VERDICT_REPLY)
 		return verdict;
 	rewrite_source(pkt);
-	/* The kernel counts the hop of what it routes. */
+	/* Where the kernel routes the packet, it also takes care of the TTL. */
 	if (!keeps_route && ret != ROUTE_LOCAL) {
 		pkt_decrement_ttl(pkt);
 		if (pkt_is_ipv6(pkt))
@@ -138,6 +173,10 @@ static __always_inline __u32 tc_send_reply(struct __sk_buff *skb, struct packet 
 	return VERDICT_REPLY;
 }
 
+/*
+ * Handles an ICMP packet. An error about a load-balanced connection is forwarded to that connection's server or client.
+ * Other ICMP passes to the kernel. Returns the tc action.
+ */
 static __always_inline int tc_icmp(struct __sk_buff *skb, struct packet *pkt)
 {
 	struct icmp_route out = {
@@ -177,8 +216,10 @@ static __always_inline int tc_icmp(struct __sk_buff *skb, struct packet *pkt)
 }
 
 /*
- * Counts a packet that is not forwarded, and passes it, drops it, or replaces it by an ICMP error. A
- * function of its own, so that it is verified once for all verdicts.
+ * Counts and traces a packet that is not forwarded. Depending on its verdict, the packet is passed to the kernel,
+ * dropped, or replaced by an ICMP error to its sender. `detail` is the MTU for VERDICT_TOO_BIG. Returns the tc action.
+ *
+ * It is a global function, so that the verifier checks it once for all verdicts.
  */
 __noinline int tc_finish(struct __sk_buff *skb, __u32 verdict, __u32 detail)
 {
@@ -208,7 +249,13 @@ int sluice_tc_replay6(struct __sk_buff *skb)
 	return syn_replay_run(skb, FAMILY_IPV6);
 }
 
-/* Processes a packet in the full program; the family is a constant. */
+/*
+ * The slow path. slow_process() finds the packet's service and connection, rewrites its IP header, and returns a
+ * verdict. This function then tail-calls a further program if the verdict needs one, or completes the rewrite and sends
+ * the packet. Returns the tc action.
+ *
+ * `family` is a compile-time constant. A tail call returns only if its program is not loaded.
+ */
 static __always_inline int tc_slow_path(struct __sk_buff *skb, __u32 family)
 {
 	struct packet pkt;
@@ -220,7 +267,7 @@ static __always_inline int tc_slow_path(struct __sk_buff *skb, __u32 family)
 	pkt.ctx = skb;
 	pkt.data = (void *)(long)skb->data;
 	pkt.data_end = (void *)(long)skb->data_end;
-	OPTIMIZER_HIDE_VAR(pkt.data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(pkt.data); /* Keeps clang from spilling only 32 bits of a pointer to the stack. */
 	OPTIMIZER_HIDE_VAR(pkt.data_end);
 	pkt.family = family;
 	pkt.frame_bytes = skb->len;
@@ -237,8 +284,9 @@ static __always_inline int tc_slow_path(struct __sk_buff *skb, __u32 family)
 	if (slow_needs_kernel_ct(&pkt, verdict))
 		bpf_tail_call(skb, &families_tc, PROGRAM_KERNEL_CT);
 	/*
-	 * A local server's reply to a local address of full NAT leaves unchanged. It is for the director that holds that
-	 * address, although connection sync has brought the port here, too.
+	 * A packet without a service may be a full NAT reply, unless it is leaving this host. The reply of a server on
+	 * this host to a local address is meant for the director that owns the address. It must leave unchanged, even
+	 * though connection sync has copied its local port to this director, too.
 	 */
 	if (config.features & FEATURE_FNAT &&
 	    (verdict == VERDICT_NO_SERVICE || NEEDS_SYNPROXY(verdict)) && !ctx_is_egress(skb))
@@ -254,7 +302,7 @@ static __always_inline int tc_slow_path(struct __sk_buff *skb, __u32 family)
 		return TC_ACT_UNSPEC;
 	}
 	if (verdict == VERDICT_REPLY) {
-		/* Never null here; the verifier needs the check. */
+		/* The pointer is never NULL here, but the verifier needs the check. */
 		if (family == FAMILY_IPV6 && !pkt.new_address6)
 			return TC_ACT_UNSPEC;
 		verdict = tc_send_reply(skb, &pkt, &action);
@@ -298,18 +346,20 @@ int sluice_tc4(struct __sk_buff *skb)
 	return tc_slow_path(skb, FAMILY_IPV4);
 }
 
-/* Continues in the full program. */
+/* Tail-calls the slow path. If that is not loaded, the packet passes to the kernel. */
 static __always_inline int tc_call_slow_path(struct __sk_buff *skb, __u32 family)
 {
 	bpf_tail_call(skb, &families_tc, family == FAMILY_IPV6 ? PROGRAM_IPV6 : PROGRAM_IPV4);
 	return TC_ACT_UNSPEC;
 }
 
+/* Like tc_call_slow_path(), but passes a frame that the XDP program has already examined. */
 static __always_inline int ctx_call_slow_path(struct __sk_buff *skb, __u32 family)
 {
 	return tc_was_passed_by_xdp(skb) ? TC_ACT_UNSPEC : tc_call_slow_path(skb, family);
 }
 
+/* Passes the packet to the kernel, and counts its verdict unless XDP has already done so. */
 static __always_inline int ctx_pass(struct __sk_buff *skb, __u32 verdict)
 {
 	if (!tc_was_passed_by_xdp(skb))
@@ -326,8 +376,9 @@ static __always_inline int ctx_call_fnat_request(struct __sk_buff *skb, __u32 fa
 #include "hooks/fast_path.h"
 
 /*
- * Makes so many bytes readable; 0: there are fewer. Many drivers copy only the headers out of their pages,
- * and UDP's are shorter than what the fast path reads.
+ * Makes the first `bytes` bytes of the frame accessible, and updates *data and *end. Returns false if the frame is
+ * shorter. Many drivers copy only the headers into the linear part of the skb, and the headers of a UDP packet are
+ * shorter than what the fast path reads.
  */
 static __always_inline bool tc_ensure_linear(struct __sk_buff *skb, void **data, void **end,
 					     __u32 bytes)
@@ -341,7 +392,10 @@ static __always_inline bool tc_ensure_linear(struct __sk_buff *skb, void **data,
 	return *data + bytes <= *end;
 }
 
-/* The first program: the fast path. */
+/*
+ * The entry program at a device's ingress. Sorts out frames for other hosts and for VLAN devices, and runs the fast
+ * path on IPv4 without options and on IPv6. Everything else goes to the slow path.
+ */
 SEC("tc")
 int sluice_tc(struct __sk_buff *skb)
 {
@@ -354,6 +408,9 @@ int sluice_tc(struct __sk_buff *skb)
 	if (unlikely(skb->vlan_present)) {
 		if (!tc_pop_priority_tags(skb))
 			return ctx_pass(skb, VERDICT_TAGGED);
+		/*
+		 * XDP has passed this frame unprocessed because of its tag, so tc_was_passed_by_xdp() does not apply.
+		 */
 		if (tc_device_with_flag(skb, DEVICE_XDP))
 			return tc_call_slow_path(skb, tc_family(skb));
 	}
@@ -377,7 +434,10 @@ int sluice_tc6(struct __sk_buff *skb)
 	return tc_slow_path(skb, FAMILY_IPV6);
 }
 
-/* ICMP: parsed again, as the full program's stack is too small for it. */
+/*
+ * The body of PROGRAM_ICMP and PROGRAM_ICMP6. ICMP has its own programs because the slow path's stack has no room for
+ * it, so the packet is parsed again.
+ */
 static __always_inline int tc_icmp_program(struct __sk_buff *skb, __u32 family)
 {
 	struct packet pkt;
@@ -406,8 +466,12 @@ int sluice_tc_icmp6(struct __sk_buff *skb)
 }
 
 /*
- * Runs after the XDP program on the same device and sends what that one cannot (xdp_to_tc.h). It also
- * forwards what XDP has not processed: priority-tagged frames, and everything if the driver drops the program.
+ * The tc program of a device that uses XDP. It has two jobs:
+ *
+ * - It sends the packets that XDP has rewritten but cannot send itself. These are addressed to another host, and begin
+ *   with a struct xdp_to_tc_header (include/xdp_to_tc.h).
+ * - It runs the tc data plane on the frames that XDP has not processed: priority-tagged frames, and all frames if the
+ *   driver has lost the XDP program.
  */
 SEC("tc")
 int sluice_send(struct __sk_buff *skb)
@@ -425,7 +489,7 @@ int sluice_send(struct __sk_buff *skb)
 	    header.fake_header0 || header.seed[0] != (__u32)config.seed ||
 	    header.seed[1] != config.seed >> 32)
 		return TC_ACT_UNSPEC;
-	/* A priority tag that the card has hidden from XDP. */
+	/* Remove a priority tag that the network card has hidden from XDP. */
 	if (skb->vlan_present && bpf_skb_vlan_pop(skb))
 		return TC_ACT_SHOT;
 	if (header.has_record) {
@@ -452,7 +516,10 @@ int sluice_send(struct __sk_buff *skb)
 			  : bpf_redirect(header.ifindex, 0);
 }
 
-/* Packets that come in by a device without Ethernet. */
+/*
+ * The entry program at the ingress of a device without Ethernet, such as tun or WireGuard. Gives a packet that may
+ * concern the data plane a dummy Ethernet header, and tail-calls the slow path.
+ */
 SEC("tc")
 int sluice_bare(struct __sk_buff *skb)
 {
@@ -470,8 +537,8 @@ int sluice_bare(struct __sk_buff *skb)
 }
 
 /*
- * At the loopback: requests of this machine's programs to services with NAT, and replies of NAT servers
- * on this machine.
+ * The entry program on the loopback. Sends two kinds of packets to the slow path: requests from processes on this host
+ * to NAT services, and replies of NAT servers on this host.
  */
 SEC("tc")
 int sluice_own(struct __sk_buff *skb)
@@ -489,7 +556,10 @@ int sluice_own(struct __sk_buff *skb)
 	if (result != ENDPOINTS_FOUND || !tc_is_local_nat_traffic(&keys))
 		return TC_ACT_UNSPEC;
 	bpf_tail_call(skb, &families_tc, family == FAMILY_IPV6 ? PROGRAM_IPV6 : PROGRAM_IPV4);
-	/* The full program is not loaded yet. Java loads it, and the client repeats its packet. */
+	/*
+	 * The tail call failed, because the slow path is not loaded yet. Ask the daemon to load it, and drop the
+	 * packet, which the client will retransmit.
+	 */
 	device = TABLE_AT(devices, LOOPBACK_IFINDEX);
 	if (device)
 		WRITE_ONCE(device->needs_slow_path, 1);
@@ -497,8 +567,12 @@ int sluice_own(struct __sk_buff *skb)
 }
 
 /*
- * Is it a reply of a NAT server on this machine? Forwarded packets have come in by a device, and may be one
- * where the firewall sends such a server's packets on, as Docker does with a published port.
+ * Returns whether a packet at egress is, or may be, the reply of a NAT server on this host. `offset` is that of its IP
+ * header.
+ *
+ * A packet that the host only forwards has an ingress device, and is normally ignored. With FEATURE_PUBLISHED it may be
+ * such a reply, too, because the firewall passes the server's packets on to another address, as Docker does for a
+ * published port.
  */
 static __always_inline bool tc_is_local_server_reply(struct __sk_buff *skb, __u32 offset,
 						     __u32 family)
@@ -517,7 +591,10 @@ static __always_inline bool tc_is_local_server_reply(struct __sk_buff *skb, __u3
 	       (config.features & FEATURE_MARK_RULES && nat_lookup_real(keys.server));
 }
 
-/* At a device's egress: replies of NAT servers on this machine to clients elsewhere. */
+/*
+ * The entry program at a device's egress. Sends the replies of NAT servers on this host to the slow path, which gives
+ * them the VIP as their source.
+ */
 SEC("tc")
 int sluice_out(struct __sk_buff *skb)
 {
@@ -529,7 +606,7 @@ int sluice_out(struct __sk_buff *skb)
 	return tc_call_slow_path(skb, family);
 }
 
-/* At the egress of a device without Ethernet: replies of NAT servers on this machine. */
+/* Like sluice_out(), for the egress of a device without Ethernet. */
 SEC("tc")
 int sluice_bare_out(struct __sk_buff *skb)
 {
@@ -541,7 +618,7 @@ int sluice_bare_out(struct __sk_buff *skb)
 	if (!tc_add_eth_header(skb))
 		return TC_ACT_SHOT;
 	tc_call_slow_path(skb, family);
-	/* IPv6's stages are not loaded. */
+	/* The tail call failed, because the IPv6 slow path is not loaded. */
 	return tc_pass_unchanged(skb);
 }
 

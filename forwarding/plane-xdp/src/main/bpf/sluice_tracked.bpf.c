@@ -1,5 +1,18 @@
 // SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0)
-/* Asks the kernel's conntrack for the programs of both hooks: datapath/conn/kernel_conntrack.h. */
+/*
+ * sluice_tracked: looks a packet up in the kernel's connection tracking (conntrack), for the slow path of both hooks.
+ *
+ * A firewall rule may use a VIP as the source address of connections that real servers open. The replies in such a
+ * connection arrive at the VIP and may resemble a client's new connection, but they must go to the kernel, which undoes
+ * the translation. Only conntrack can distinguish them.
+ *
+ * Before the slow path opens a connection for such a packet, it stores the packet's addresses and ports in a per-CPU
+ * struct kernel_ct_query, and tail-calls one of these programs (PROGRAM_KERNEL_CT). The program stores the result in
+ * the same struct and tail-calls the slow path, which starts again. datapath/conn/kernel_conntrack.h has the other
+ * side.
+ *
+ * This is a separate object because the lookup functions need Linux 5.18. On older kernels it is not loaded.
+ */
 #include <linux/bpf.h>
 #include <linux/pkt_cls.h>
 #include <bpf/bpf_helpers.h>
@@ -9,16 +22,23 @@
 
 #define IP_CT_DIR_REPLY 1
 
-/* libbpf asks that it is a whole type; nobody reads it. */
+/* libbpf requires a complete type here. No code reads it. */
 struct nf_conn {
 	unsigned long status;
 };
 
-/* As the kernel has it since 5.18; later ones know a longer one, too. */
+/*
+ * The options of a conntrack lookup, as the kernel defines them since Linux 5.18. Later kernels also accept a longer
+ * form.
+ */
 struct bpf_ct_opts {
+	/* The network namespace; -1 selects that of the packet. */
 	__s32 netns_id;
+	/* Set by the kernel if the lookup fails. */
 	__s32 error;
+	/* IPPROTO_TCP or IPPROTO_UDP. */
 	__u8 l4proto;
+	/* Set by the kernel: the packet's direction in the connection that was found. */
 	__u8 dir;
 	__u8 reserved[2];
 };
@@ -30,7 +50,10 @@ extern struct nf_conn *bpf_skb_ct_lookup(struct __sk_buff *ctx, struct bpf_sock_
 					 __u32 opts_bytes) __ksym;
 extern void bpf_ct_release(struct nf_conn *connection) __ksym;
 
-/* Is the packet an answer in a connection that the kernel knows? The length is a constant for each family. */
+/*
+ * Sets query->is_reply if conntrack knows the connection and the packet travels in its reply direction. There is one
+ * call per family, because the tuple's length must be a constant.
+ */
 #define KERNEL_CT_LOOKUP(lookup, ctx, query)                                                    \
 	({                                                                                      \
 		struct bpf_ct_opts opts_ = { .netns_id = -1, .l4proto = (query)->protocol };    \
@@ -47,6 +70,7 @@ extern void bpf_ct_release(struct nf_conn *connection) __ksym;
 		}                                                                               \
 	})
 
+/* Returns the slot of the slow path for the query's address family. */
 static __always_inline __u32 kernel_ct_next_program(struct kernel_ct_query *query)
 {
 	return query->tuple_len == sizeof(query->tuple.ipv6) ? PROGRAM_IPV6 : PROGRAM_IPV4;

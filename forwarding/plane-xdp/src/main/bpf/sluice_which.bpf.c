@@ -1,8 +1,15 @@
 // SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0)
 /*
- * Which server would a packet get, and why? A test-run asks with the packet itself: the stages find its server
- * as they always do, and leave no trace (include/dry_run.h). An object of its own, so that only those who ask have
- * it loaded.
+ * sluice_which: the programs behind the command `sluice which`, which shows which real server a packet would get, and
+ * why.
+ *
+ * The daemon builds the packet, and runs sluice_which4() or sluice_which6() on it as a test run (BPF_PROG_TEST_RUN;
+ * ServerQuestion.java). The program runs the slow path's own service lookup, connection lookup and scheduler on the
+ * live tables. include/dry_run.h disables all their writes, so the query changes nothing. Finally the program
+ * overwrites the packet with a struct which_result.
+ *
+ * These programs are never attached to a device. They are a separate object, so that they are loaded only when the
+ * command is first used.
  */
 #include "include/dry_run.h"
 #include "include/hook.h"
@@ -14,32 +21,43 @@ static __always_inline bool ctx_is_egress(struct xdp_md *ctx)
 	return false;
 }
 
-/* A question has no call. */
+/* The slow path uses this function only to read a SIP Call-ID. A simulated packet has none. */
 static __always_inline __u32 ctx_load_bytes(struct xdp_md *ctx, __u32 offset, __u8 *to,
 					    __u32 max_len)
 {
-	asm volatile("" : : "r"(ctx), "r"(offset)); /* else clang passes nothing for them */
+	/* Pretend to use the arguments. Otherwise clang stops passing them to the functions that call this one. */
+	asm volatile("" : : "r"(ctx), "r"(offset));
 	return 0;
 }
 
 #include "datapath/packet/pipeline.h"
 
-/* Who has chosen the server. */
+/*
+ * What has determined the server: the scheduler, an existing connection entry, or the persistence template of the
+ * client.
+ */
 enum which_origin {
 	CHOSEN_BY_SCHEDULER = 0,
 	CHOSEN_BY_CONNECTION = 1,
 	CHOSEN_BY_TEMPLATE = 2,
 };
 
-/* The answer, in the packet's place; ServerQuestion.java reads it. */
+/* The result of a query, which replaces the packet's first bytes. ServerQuestion.java reads it. */
 struct which_result {
+	/* The enum verdict that the packet would get. */
 	__u32 verdict;
+	/* The index into `services`, or 0. */
 	__u32 service_idx;
-	__u32 real_idx; /* 0: none */
+	/* The index into `reals`, or 0 if the packet gets no server. */
+	__u32 real_idx;
+	/* The server's METHOD_ constant. */
 	__u32 method;
+	/* An enum which_origin. */
 	__u32 origin;
-	__u32 state; /* of the connection that it has */
-	__u32 age;   /* jiffies since its last packet, or the template's */
+	/* The enum conn_state of the connection entry or template that has determined the server. */
+	__u32 state;
+	/* The time since that entry's last packet, in jiffies. */
+	__u32 age;
 };
 
 static __always_inline void which_set_origin(struct which_result *result, enum which_origin origin,
@@ -50,7 +68,10 @@ static __always_inline void which_set_origin(struct which_result *result, enum w
 	result->age = now - READ_ONCE(conn->last_seen);
 }
 
-/* Nothing has changed by the choice, so what led to it is still there. */
+/*
+ * Finds out why the packet got its server, and sets result->origin unless the scheduler chose it. The dry run has
+ * changed nothing, so the connection entry or template that decided can simply be looked up again.
+ */
 static __always_inline void which_explain(struct which_result *result, struct conn_request *req)
 {
 	struct service *service = persist_service(req);
@@ -75,7 +96,10 @@ static __always_inline void which_explain(struct which_result *result, struct co
 		which_set_origin(result, CHOSEN_BY_TEMPLATE, conn, meta, req->flow.now);
 }
 
-/* The device's index is where the sender's MAC would end. */
+/*
+ * Parses the packet, and finds its service and server. Returns VERDICT_CONTINUE if it has a server, and otherwise its
+ * verdict. The daemon passes the ingress ifindex in the last four bytes of the source MAC address.
+ */
 static __always_inline __u32 which_find_real(struct xdp_md *ctx, struct packet *pkt)
 {
 	__u32 verdict = parse_packet(pkt);
@@ -86,6 +110,7 @@ static __always_inline __u32 which_find_real(struct xdp_md *ctx, struct packet *
 	return slow_find_conn(pkt);
 }
 
+/* Returns whether the server is on this host, or has a route. */
 static __always_inline bool which_is_reachable(struct real *real)
 {
 	struct next_hop *hop = real_hop(real);
@@ -93,6 +118,10 @@ static __always_inline bool which_is_reachable(struct real *real)
 	return hop->flags & (HOP_RESOLVED | HOP_LOCAL) || hop->ifindex;
 }
 
+/*
+ * Runs one query. Returns XDP_PASS with the result in the packet, or XDP_ABORTED if the packet is too short for the
+ * result.
+ */
 static __always_inline int which_run(struct xdp_md *ctx, __u32 family)
 {
 	struct conn_request *req = conn_request_scratch();
@@ -102,7 +131,7 @@ static __always_inline int which_run(struct xdp_md *ctx, __u32 family)
 	pkt.ctx = ctx;
 	pkt.data = (void *)(long)ctx->data;
 	pkt.data_end = (void *)(long)ctx->data_end;
-	OPTIMIZER_HIDE_VAR(pkt.data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(pkt.data); /* Keeps clang from spilling only 32 bits of a pointer to the stack. */
 	OPTIMIZER_HIDE_VAR(pkt.data_end);
 	if (!req || pkt.data + sizeof(*to) > pkt.data_end)
 		return XDP_ABORTED;

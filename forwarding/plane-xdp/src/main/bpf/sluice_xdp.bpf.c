@@ -1,5 +1,24 @@
 // SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0)
-/* The plane at XDP, in the network driver. */
+/*
+ * sluice_xdp: the programs of the load balancer's data plane at the XDP hook, which runs in the network driver.
+ * sluice_tc.bpf.c has the same for tc.
+ *
+ * A frame that arrives on a device takes this path:
+ *
+ * 1. sluice_xdp(), the entry program, runs the fast path (hooks/fast_path.h), which forwards most packets.
+ * 2. For any other packet it tail-calls the slow path, sluice_xdp4() or sluice_xdp6(). Their body, xdp_slow_path(),
+ *    runs the shared pipeline (datapath/packet/pipeline.h) and acts on its verdict: it sends the packet, passes it to
+ *    the kernel, or drops it.
+ * 3. For ICMP, full NAT, the SYN proxy and a few other cases, the slow path tail-calls a further program
+ *    (include/hook.h).
+ * 4. A packet that XDP cannot send, such as one that must be fragmented, is handed to tc (include/xdp_to_tc.h).
+ *
+ * The programs at the end of the file, from sluice_clock() on, see no traffic. The daemon calls them as test runs
+ * (BPF_PROG_TEST_RUN) to work on the tables, and passes their arguments in the packet.
+ *
+ * The shared code reaches the hook through the CTX_ macros and ctx_ functions, so this file defines those before it
+ * includes the headers that use them.
+ */
 #include <linux/bpf.h>
 #include <bpf/bpf_helpers.h>
 
@@ -8,7 +27,7 @@
 
 #define CTX_TYPE struct xdp_md
 
-/* At XDP the headers always lie between data and data_end. */
+/* Does nothing, because at XDP the headers always lie between data and data_end. */
 static __always_inline void ctx_pull(struct xdp_md *ctx, __u32 bytes)
 {
 }
@@ -16,10 +35,10 @@ static __always_inline void ctx_pull(struct xdp_md *ctx, __u32 bytes)
 #define CTX_HOOK FROM_XDP
 #define CTX_ACT_DROP XDP_DROP
 #define CTX_FRAME_LEN(ctx) ((void *)(long)(ctx)->data_end - (void *)(long)(ctx)->data)
-/* Among these flags of a next hop only HOP_RESOLVED may be set, or the packet cannot leave here. */
+/* The fast path can send to a next hop only if, of these flags, exactly HOP_RESOLVED is set. */
 #define CTX_HOP_FLAGS (HOP_RESOLVED | HOP_LOCAL | HOP_BY_TC | HOP_IPSEC)
 
-/* Does the device take frames from here? */
+/* Returns whether the device accepts frames that XDP redirects to it. */
 static __always_inline bool ctx_can_redirect_to(__u32 ifindex)
 {
 	struct device *device = TABLE_AT(devices, ifindex % DEVICES);
@@ -28,16 +47,19 @@ static __always_inline bool ctx_can_redirect_to(__u32 ifindex)
 	       ADDR_DEP(device, READ_ONCE(device->ifindex))->flags & DEVICE_XMIT;
 }
 
-/* Does the packet leave this machine? */
+/* Returns false, because XDP sees only incoming packets. */
 static __always_inline bool ctx_is_egress(struct xdp_md *ctx)
 {
 	return false;
 }
 
-/* The size of the buffer for it, a power of two. */
+/* The size that the destination buffer of ctx_load_bytes() must have, in bytes. It is a power of two. */
 #define CTX_MAX_LOAD_BYTES 2048
 
-/* Copies at most so many bytes, a multiple of 8, of the packet from there on; returns how many. */
+/*
+ * Copies up to max_len bytes of the frame, starting at `offset`, to `to`. max_len must be a multiple of 8. Returns the
+ * number of bytes copied.
+ */
 static __always_inline __u32 ctx_load_bytes(struct xdp_md *ctx, __u32 offset, __u8 *to,
 					    __u32 max_len)
 {
@@ -53,7 +75,10 @@ static __always_inline __u32 ctx_load_bytes(struct xdp_md *ctx, __u32 offset, __
 	}
 	if (bytes >= max_len)
 		return max_len;
-	/* The last few, once for every length. */
+	/*
+	 * Copy the last 0 to 7 bytes. The count is hidden from the verifier, so that it checks this code once for all
+	 * lengths.
+	 */
 	bytes += verifier_opaque_zero(offset);
 	bytes &= CTX_MAX_LOAD_BYTES - 8;
 	from += bytes;
@@ -80,7 +105,10 @@ static __always_inline __u32 ctx_load_bytes(struct xdp_md *ctx, __u32 offset, __
 
 #include "hooks/xdp_write.h"
 
-/* Sends a reply to the client. */
+/*
+ * Rewrites a NAT server's reply so that it comes from the VIP, and sends it to the client. Returns VERDICT_REPLY and
+ * sets *action, or returns the verdict that says why the reply cannot be sent.
+ */
 static __always_inline __u32 xdp_send_reply(struct xdp_md *ctx, struct device *device,
 					    struct packet *pkt, int *action)
 {
@@ -96,7 +124,7 @@ static __always_inline __u32 xdp_send_reply(struct xdp_md *ctx, struct device *d
 	if (ret != BPF_FIB_LKUP_RET_SUCCESS && ret != ROUTE_BY_TC && ret != ROUTE_LOCAL &&
 	    !resolve_idx)
 		return VERDICT_NO_ROUTE;
-	/* The kernel counts the hop of what it routes. */
+	/* Where the kernel routes the packet, it also takes care of the TTL. */
 	if (ret != ROUTE_LOCAL)
 		pkt_decrement_ttl(pkt);
 	rewrite_source(pkt);
@@ -108,6 +136,10 @@ static __always_inline __u32 xdp_send_reply(struct xdp_md *ctx, struct device *d
 	return VERDICT_REPLY;
 }
 
+/*
+ * Handles an ICMP packet. An error about a load-balanced connection is forwarded to that connection's server or client.
+ * Other ICMP passes to the kernel. Returns the XDP action.
+ */
 static __always_inline int xdp_icmp(struct xdp_md *ctx, struct device *device, struct packet *pkt)
 {
 	struct icmp_route out = {
@@ -143,8 +175,10 @@ static __always_inline int xdp_icmp(struct xdp_md *ctx, struct device *device, s
 }
 
 /*
- * Counts a packet that is not forwarded, and passes it, drops it, or replaces it by an ICMP error. A
- * function of its own, so that it is verified once for all verdicts.
+ * Counts and traces a packet that is not forwarded. Depending on its verdict, the packet is passed to the kernel,
+ * dropped, or replaced by an ICMP error to its sender. `detail` is the MTU for VERDICT_TOO_BIG. Returns the XDP action.
+ *
+ * It is a global function, so that the verifier checks it once for all verdicts.
  */
 __noinline int xdp_finish(struct xdp_md *ctx, __u32 verdict, __u32 detail)
 {
@@ -175,7 +209,13 @@ int sluice_xdp_replay6(struct xdp_md *ctx)
 	return syn_replay_run(ctx, FAMILY_IPV6);
 }
 
-/* Processes a packet in the full program; the family is a constant. */
+/*
+ * The slow path. slow_process() finds the packet's service and connection, rewrites its IP header, and returns a
+ * verdict. This function then tail-calls a further program if the verdict needs one, or completes the rewrite and sends
+ * the packet. Returns the XDP action.
+ *
+ * `family` is a compile-time constant. A tail call returns only if its program is not loaded.
+ */
 static __always_inline int xdp_slow_path(struct xdp_md *ctx, __u32 family)
 {
 	struct device *device;
@@ -187,7 +227,7 @@ static __always_inline int xdp_slow_path(struct xdp_md *ctx, __u32 family)
 	pkt.ctx = ctx;
 	pkt.data = (void *)(long)ctx->data;
 	pkt.data_end = (void *)(long)ctx->data_end;
-	OPTIMIZER_HIDE_VAR(pkt.data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(pkt.data); /* Keeps clang from spilling only 32 bits of a pointer to the stack. */
 	OPTIMIZER_HIDE_VAR(pkt.data_end);
 	pkt.family = family;
 	pkt.hop = NULL;
@@ -223,13 +263,16 @@ static __always_inline int xdp_slow_path(struct xdp_md *ctx, __u32 family)
 			      family == FAMILY_IPV6 ? PROGRAM_ICMP6 : PROGRAM_ICMP);
 		return XDP_PASS;
 	}
-	/* Once more, or it would have kept a place on the stack: see StackTest. */
+	/*
+	 * Look the device up again, so that its pointer takes no stack slot during slow_process(). StackTest checks the
+	 * stack size.
+	 */
 	device_idx = ctx->ingress_ifindex % DEVICES;
 	device = TABLE_AT(devices, device_idx);
 	if (!device)
 		return XDP_PASS;
 	if (verdict == VERDICT_REPLY) {
-		/* Never null here; the verifier needs the check. */
+		/* The pointer is never NULL here, but the verifier needs the check. */
 		if (family == FAMILY_IPV6 && !pkt.new_address6)
 			return XDP_PASS;
 		verdict = xdp_send_reply(ctx, device, &pkt, &action);
@@ -250,7 +293,8 @@ static __always_inline int xdp_slow_path(struct xdp_md *ctx, __u32 family)
 		bpf_tail_call(ctx, &families_xdp, PROGRAM_FNAT_REQUEST + (family == FAMILY_IPV6));
 		return XDP_DROP;
 	}
-	if (verdict == VERDICT_LOCAL || !pkt.hop) /* never null here; the verifier needs the check */
+	/* pkt.hop is never NULL for a forwarded packet, but the verifier needs the check. */
+	if (verdict == VERDICT_LOCAL || !pkt.hop)
 		return XDP_PASS;
 	return xdp_send_with_record(ctx, device, xdp_excess_bytes(&pkt), pkt.hop->ifindex,
 				    verdict == VERDICT_NEIGHBOUR ? pkt.real_idx : 0,
@@ -263,7 +307,10 @@ int sluice_xdp4(struct xdp_md *ctx)
 	return xdp_slow_path(ctx, FAMILY_IPV4);
 }
 
-/* Keeps tc from processing the frame again (hooks/tc_ingress.h). */
+/*
+ * Records that XDP may pass a frame to the kernel in this jiffy, so that the device's tc program does not process the
+ * frame again (hooks/tc_ingress.h).
+ */
 static __always_inline void xdp_mark_passed(struct xdp_md *ctx)
 {
 	__u32 now = bpf_jiffies64();
@@ -275,6 +322,7 @@ static __always_inline void xdp_mark_passed(struct xdp_md *ctx)
 	}
 }
 
+/* Counts the packet's verdict, and passes the packet to the kernel. */
 static __always_inline int ctx_pass(struct xdp_md *ctx, __u32 verdict)
 {
 	xdp_mark_passed(ctx);
@@ -282,7 +330,10 @@ static __always_inline int ctx_pass(struct xdp_md *ctx, __u32 verdict)
 	return XDP_PASS;
 }
 
-/* Continues in the full program; that of IPv4 passes on short frames of IPv6. */
+/*
+ * Tail-calls the slow path. If that is not loaded, the packet passes to the kernel. The caller may give FAMILY_IPV4 for
+ * a frame that is too short to classify, because the IPv4 slow path passes IPv6 on.
+ */
 static __always_inline int ctx_call_slow_path(struct xdp_md *ctx, __u32 family)
 {
 	xdp_mark_passed(ctx);
@@ -298,7 +349,10 @@ static __always_inline int ctx_call_fnat_request(struct xdp_md *ctx, __u32 famil
 
 #include "hooks/fast_path.h"
 
-/* The first program: the fast path. */
+/*
+ * The entry program. Passes frames for other hosts and tagged frames to the kernel, and runs the fast path on IPv4
+ * without options and on IPv6. Everything else goes to the slow path.
+ */
 SEC("xdp")
 int sluice_xdp(struct xdp_md *ctx)
 {
@@ -327,7 +381,10 @@ int sluice_xdp6(struct xdp_md *ctx)
 	return xdp_slow_path(ctx, FAMILY_IPV6);
 }
 
-/* ICMP that the stages met; again, for the sake of the stack. */
+/*
+ * The body of PROGRAM_ICMP and PROGRAM_ICMP6. ICMP has its own programs because the slow path's stack has no room for
+ * it, so the packet is parsed again.
+ */
 static __always_inline int xdp_icmp_program(struct xdp_md *ctx, __u32 family)
 {
 	struct device *device;
@@ -360,21 +417,27 @@ int sluice_xdp_icmp6(struct xdp_md *ctx)
 	return xdp_icmp_program(ctx, FAMILY_IPV6);
 }
 
-/* Holds the hook of a device that has fallen back to tc: most drivers reset the link when the hook is emptied. */
+/*
+ * Passes every frame. It replaces sluice_xdp() on a device that has fallen back to tc, because most drivers reset the
+ * link when their XDP program is removed.
+ */
 SEC("xdp")
 int sluice_idle(struct xdp_md *ctx)
 {
 	return XDP_PASS;
 }
 
-/* Returns jiffies to a test-run, for Java's sweep. */
+/* A test run that returns the current jiffies, which the daemon's sweep needs to expire connections. */
 SEC("xdp")
 int sluice_clock(struct xdp_md *ctx)
 {
 	return (int)(__u32)bpf_jiffies64();
 }
 
-/* Moves the entries of some sets of the main table: a test-run whose packet is a struct rehash_progress. */
+/*
+ * A test run that moves the entries of some sets to their new positions, after the main table was resized
+ * (datapath/conn/rehash.h). The packet is a struct rehash_progress.
+ */
 SEC("xdp")
 int sluice_move(struct xdp_md *ctx)
 {
@@ -386,14 +449,20 @@ int sluice_move(struct xdp_md *ctx)
 	return XDP_PASS;
 }
 
-/* Migrates connections: a test-run whose packet is an array of struct migrated_conn. */
+/*
+ * A test run that inserts connections from a replaced plane or from a peer (datapath/sync/migrate.h). The packet is an
+ * array of struct migrated_conn.
+ */
 SEC("xdp")
 int sluice_inherit(struct xdp_md *ctx)
 {
 	return migrate_conn_batch((void *)(long)ctx->data, (void *)(long)ctx->data_end);
 }
 
-/* Migrates connections with full NAT: its packet is an array of struct migrated_port. */
+/*
+ * Like sluice_inherit(), for full NAT connections with their local ports. The packet is an array of struct
+ * migrated_port.
+ */
 SEC("xdp")
 int sluice_inherit_ports(struct xdp_md *ctx)
 {
@@ -401,7 +470,10 @@ int sluice_inherit_ports(struct xdp_md *ctx)
 	return XDP_PASS;
 }
 
-/* Migrates counts: a test-run whose packet is an array of struct migrated_total. */
+/*
+ * A test run that carries the traffic counters of a replaced plane over to this one. The packet is an array of struct
+ * migrated_total.
+ */
 SEC("xdp")
 int sluice_totals(struct xdp_md *ctx)
 {

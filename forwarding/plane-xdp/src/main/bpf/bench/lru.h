@@ -1,17 +1,25 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * The references, for both hooks and families.
+ * lru: the baseline implementations against which the benchmarks compare the data plane. They work at both hooks (XDP
+ * and tc) and for IPv4 and IPv6. reference.bpf.c and reference_tc.bpf.c wrap them in programs. No production packet
+ * runs through this file.
  *
- * R1: parse, exchange the MAC addresses. R2: a director of direct routing as one would write it with
- * the kernel's LRU hash for its connections: services, states and times as the plane has them, exact
- * counts of what opens and changes, resolved next hops. It has the plane's own tables for everything
- * but connections, and none of its rare ways: no tags, tunnels, fragments, NAT.
+ * Baseline R1, ref_swap_macs(), only parses the packet and swaps its MAC addresses. It shows the minimum cost of
+ * forwarding.
+ *
+ * Baseline R2, lru_forward(), is a direct routing load balancer written in the usual way, with the kernel's LRU hash
+ * map as its connection table. It has the same services, TCP states and timeouts as the data plane, counts new
+ * connections and state changes exactly, and uses resolved next hops. It shares the data plane's tables for everything
+ * except connections. It handles none of the rare cases: VLAN tags, tunnels, fragments and NAT.
  */
 #ifndef SLUICE_LRU_H
 #define SLUICE_LRU_H
 
 #include "../schedulers/sequence.h"
-/* The stages need these definitions of a hook; the reference follows no calls. */
+/*
+ * The datapath headers below expect these definitions from a hook. The baselines read no payload (such as a SIP
+ * Call-ID), so a stub is enough.
+ */
 #define CTX_TYPE void
 static __always_inline __u32 ctx_load_bytes(void *ctx, __u32 offset, __u8 *to, __u32 max_len)
 {
@@ -22,14 +30,23 @@ static __always_inline __u32 ctx_load_bytes(void *ctx, __u32 offset, __u8 *to, _
 #include "../datapath/service/service.h"
 #include "../datapath/conn/table.h"
 
+/* The parsed headers of one packet. ref_parse() fills in the fields. */
 struct ref_packet {
+	/* The Ethernet header. */
 	struct ethhdr *eth;
+	/* The IPv4 header, or NULL for an IPv6 packet. */
 	struct iphdr *ip;
+	/* The IPv6 header, or NULL for an IPv4 packet. */
 	struct ipv6hdr *ip6;
-	__u32 bytes; /* of the datagram */
+	/* The length of the IP packet including its header, in bytes. */
+	__u32 bytes;
+	/* The source port, in network byte order. */
 	__u16 source;
+	/* The destination port, in network byte order. */
 	__u16 destination;
+	/* IPPROTO_TCP or IPPROTO_UDP. */
 	__u8 protocol;
+	/* The enum tcp_event that the TCP flags stand for, or EV_NONE for UDP. */
 	__u8 event;
 };
 
@@ -92,12 +109,16 @@ static __always_inline bool ref_parse6(struct ref_packet *pkt, void *data, void 
 	return ref_parse_l4(pkt, ip + 1, end);
 }
 
+/* Parses an untagged, unfragmented TCP or UDP packet of either family into pkt. Returns false for any other frame. */
 static __always_inline bool ref_parse(struct ref_packet *pkt, void *data, void *end)
 {
 	return ref_parse4(pkt, data, end) || ref_parse6(pkt, data, end);
 }
 
-/* R1; 0: not for us. */
+/*
+ * Baseline R1: parses the frame and swaps its MAC addresses. Returns false, without changing the frame, if ref_parse()
+ * does not accept it.
+ */
 static __always_inline bool ref_swap_macs(void *data, void *end)
 {
 	struct ref_packet pkt = {};
@@ -111,16 +132,24 @@ static __always_inline bool ref_swap_macs(void *data, void *end)
 	return true;
 }
 
+/* A connection in the LRU map of baseline R2. */
 struct lru_value {
+	/* The connection's real server, as an index into `reals`. */
 	__u32 real_idx;
+	/* An enum conn_state. */
 	__u32 state;
+	/* The time of the last packet, in jiffies. */
 	__u32 last_seen;
 	__u32 spare;
 };
 
+/* The key of an IPv6 connection. */
 struct lru6_key {
+	/* The client's address. */
 	struct address client;
+	/* The client's port, in network byte order. */
 	__u16 port;
+	/* The index into `services`. */
 	__u16 service_idx;
 };
 
@@ -132,11 +161,14 @@ struct lru6_key {
 		__type(value, struct lru_value);                                                   \
 	} name SEC(".maps")
 
-/* client's address | port << 32 | service << 48 -> its connection. */
+/* The connection tables of baseline R2. An IPv4 key is: client address | client port << 32 | service index << 48. */
 LRU_MAP(lru, __u64);
 LRU_MAP(lru6, struct lru6_key);
 
-/* The service's next server by weight; 0: there is none. */
+/*
+ * Returns the service's next real server in its precomputed weighted round-robin order, or 0 if the service has no
+ * server.
+ */
 static __always_inline __u32 lru_schedule(__u32 service_idx)
 {
 	struct service *service = TABLE_AT(services, service_idx);
@@ -148,6 +180,10 @@ static __always_inline __u32 lru_schedule(__u32 service_idx)
 	return ring->period ? sched_sequence_at(ring, __sync_fetch_and_add(&ring->cursor, 1)) : 0;
 }
 
+/*
+ * Schedules a new connection, stores it under `key` and counts it. Returns the index of its real server, or 0 on
+ * failure.
+ */
 static __always_inline __u32 lru_open(void *table, void *key, struct ref_packet *pkt,
 				      __u32 service_idx, __u32 now)
 {
@@ -163,7 +199,10 @@ static __always_inline __u32 lru_open(void *table, void *key, struct ref_packet 
 	return created.real_idx;
 }
 
-/* The packet's server; 0: none. */
+/*
+ * Looks up the packet's connection and updates its state and time. Opens a new connection if the entry is missing or
+ * has expired. Returns the index of the real server, or 0 if there is none.
+ */
 static __always_inline __u32 lru_find(void *table, void *key, struct ref_packet *pkt,
 				      __u32 service_idx)
 {
@@ -188,6 +227,9 @@ static __always_inline __u32 lru_find(void *table, void *key, struct ref_packet 
 	return found->real_idx;
 }
 
+/*
+ * Looks up the packet's service and then its connection. Returns the index of the real server, or 0 if there is none.
+ */
 static __always_inline __u32 lru_server(struct ref_packet *pkt)
 {
 	__u32 service_idx;
@@ -214,7 +256,10 @@ static __always_inline __u32 lru_server(struct ref_packet *pkt)
 	}
 }
 
-/* R2: the device that the packet leaves by; 0: it does not. */
+/*
+ * Baseline R2: finds the packet's real server, counts the packet, and rewrites its TTL and MAC addresses. Returns the
+ * ifindex of the egress device, or 0 if the packet is not forwarded.
+ */
 static __always_inline __u32 lru_forward(void *data, void *end)
 {
 	struct ref_packet pkt = {};

@@ -1,7 +1,15 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * The senders of the benchmarks write this into the packet before they call a candidate. A repeated test-run
- * does not reset the packet, and one packet alone would visit one connection.
+ * plan: the packet generator of the benchmarks.
+ *
+ * A benchmark measures a BPF program, the "candidate", with the kernel's test run (BPF_PROG_TEST_RUN), which runs a
+ * program many times on one buffer. The kernel does not restore the buffer between two repetitions, and a single
+ * unchanged packet would only ever touch one connection entry. Therefore the program `sender` (reference.bpf.c,
+ * reference_tc.bpf.c) first calls plan_write_frame() and then tail-calls the candidate. plan_write_frame() copies a
+ * template frame into the buffer and gives it the address and port of the next simulated client.
+ *
+ * struct plan describes the traffic to generate. A "flow" is the number of a simulated client, from which its address
+ * and port are computed.
  */
 #ifndef SLUICE_PLAN_H
 #define SLUICE_PLAN_H
@@ -10,12 +18,14 @@
 #include <bpf/bpf_endian.h>
 #include <bpf/bpf_helpers.h>
 
+/* Frame sizes in 8-byte words: the minimum for IPv4, the minimum for IPv6, and the maximum. */
 #define FRAME4_WORDS 8
 #define FRAME6_WORDS 10
 #define FRAME_WORDS 12
 
 /*
- * Offsets in the frame: the last four bytes of the client's and of the virtual address, and the ports.
+ * Byte offsets in the frame of the source address, the destination address and the ports. For IPv6 they point at the
+ * last four bytes of an address, which are the only ones that the generator varies.
  */
 #define SOURCE4_OFFSET 26
 #define DESTINATION4_OFFSET 30
@@ -24,51 +34,87 @@
 #define DESTINATION6_OFFSET 50
 #define PORTS6_OFFSET 54
 
-/* Written by PacketSender.java, which gets all numbers of this file from ./dev layout. */
-/* In `tunnel`: the candidate puts an answer of another length in the packet's place. */
+/* PacketSender.java writes struct plan. It gets all constants and offsets of this file from ./dev layout. */
+/* A value of plan.tunnel: the candidate replaces the packet with a response of another length, such as a SYN-ACK. */
 #define PLAN_REPLACED 2
-/* In `replies`, for IPv4 with full NAT: requests whose ends are recorded as their server sees them; its replies. */
+/*
+ * Values of plan.replies for IPv4 with full NAT, where only the candidate knows the source port that the server sees.
+ * PLAN_RECORDS sends requests and records their addresses and ports after the candidate has rewritten them.
+ * PLAN_REPLIES sends the server's replies to the recorded requests.
+ */
 #define PLAN_RECORDS 2
 #define PLAN_REPLIES 3
-/* In `sequential`: whole short connections, whose packets `next` counts. */
+/*
+ * A value of plan.sequential: generates complete short TCP connections of SHORT_PACKETS packets each. plan.next then
+ * counts packets instead of clients.
+ */
 #define PLAN_SHORT 2
 
 #define SHORT_PACKETS 6
-/* So many other clients begin between two packets of one: 2,050 connections are open. */
+/*
+ * The number of other clients that start between two packets of one short connection. This keeps 2,050 connections
+ * open.
+ */
 #define SHORT_LAG 410
 
+/* The traffic to generate, and the generator's state. */
 struct plan {
-	__u32 mask; /* clients - 1 */
-	__u32 sequential; /* else at random */
+	/* The number of clients minus 1. The number is a power of two. */
+	__u32 mask;
+	/* 0 picks clients at random, 1 picks them in order, and PLAN_SHORT generates short connections. */
+	__u32 sequential;
+	/* In order: the next flow, which the generator increments. At random: the first flow of the range. */
 	__u32 next;
+	/* The state of the xorshift random number generator. */
 	__u32 random;
-	__u32 client; /* the first one's last four bytes, in host order */
-	__u32 service; /* the same of the first virtual address */
-	__u32 services; /* how many of them, less one */
+	/* The last four bytes of the first client's address, in host byte order. */
+	__u32 client;
+	/* The last four bytes of the first VIP, in host byte order. */
+	__u32 service;
+	/* The number of consecutive VIPs minus 1. The number is a power of two. */
+	__u32 services;
+	/* Nonzero if the template frame is IPv6. */
 	__u32 ipv6;
-	__u32 replies; /* packets go to the client */
-	__u32 tunnel; /* the candidate puts a header in front */
-	__u32 bytes; /* of the frame */
+	/* 0 generates requests, and 1 generates replies to the clients. See also PLAN_RECORDS and PLAN_REPLIES. */
+	__u32 replies;
+	/* 1 if the candidate adds a tunnel header, which the sender then removes again. See also PLAN_REPLACED. */
+	__u32 tunnel;
+	/* The length of the template frame, in bytes. */
+	__u32 bytes;
+	/* The target of the atomic addition in plan_write_frame(). Its value has no meaning. */
 	__u32 pause;
-	__u32 device; /* where r1_swap sends */
-	__u32 distribution; /* who the clients are: enum client_distribution */
+	/* The ifindex to which the programs r1_swap, r1_room and again redirect. */
+	__u32 device;
+	/* How the clients' addresses and ports are chosen: an enum client_distribution. */
+	__u32 distribution;
+	/* The template frame. */
 	__u64 frame[FRAME_WORDS];
-	__u32 stopped; /* the rest of the run sends nothing */
-	__u32 unrecorded; /* the flow of the request that the frame still holds, plus 1 */
+	/* If nonzero, the remaining repetitions of the test run send nothing. */
+	__u32 stopped;
+	/*
+	 * With PLAN_RECORDS: 1 + the flow of the rewritten request that is still in the buffer, or 0 if there is none.
+	 */
+	__u32 unrecorded;
+	/* The number of packets generated so far. */
 	__u64 sent;
 };
 volatile struct plan plan SEC(".data.plan");
 
-/* Bytes 26 to 41 of a frame with IPv4 and TCP. */
+/* Bytes 26 to 41 of an IPv4 TCP frame. All fields are in network byte order. */
 struct frame_tuple {
+	/* The source address. */
 	__u32 source;
+	/* The destination address. */
 	__u32 destination;
+	/* The TCP source port. */
 	__u16 source_port;
+	/* The TCP destination port. */
 	__u16 destination_port;
+	/* The TCP sequence number. */
 	__u32 sequence;
 };
 
-/* flow -> its last recorded request. */
+/* Maps a flow to its last recorded request (PLAN_RECORDS). */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);
@@ -77,15 +123,24 @@ struct {
 	__type(value, struct frame_tuple);
 } recorded SEC(".maps");
 
-/* Clients that are not strewn, as they come from a gateway, a load test, or an office. */
+/*
+ * Patterns of client addresses and ports. The regular patterns imitate clients behind a gateway, in a load test or in
+ * an office.
+ */
 enum client_distribution {
-	CLIENTS_SCATTERED = 0, /* each address once, with any port */
-	CLIENTS_PORTS = 1, /* few addresses, 16,384 ports of each, one after the other */
-	CLIENTS_ADDRESSES = 2, /* each address once, all with the same port */
-	CLIENTS_NETWORK = 3, /* one /24, with one port after the other */
-	CLIENTS_RANDOM = 4, /* any address, any port */
+	/* Each client has its own address, and a pseudorandom port. */
+	CLIENTS_SCATTERED = 0,
+	/* There are few addresses, and each uses 16,384 consecutive ports. */
+	CLIENTS_PORTS = 1,
+	/* Each client has its own address, and all use the same port. */
+	CLIENTS_ADDRESSES = 2,
+	/* All clients are in one /24, and each address uses consecutive ports. */
+	CLIENTS_NETWORK = 3,
+	/* Both address and port are pseudorandom. */
+	CLIENTS_RANDOM = 4,
 };
 
+/* Returns the flow of the next packet, and advances the counter or the random number generator. */
 static __always_inline __u32 plan_next_flow(void)
 {
 	__u32 r = plan.random;
@@ -104,16 +159,20 @@ static __always_inline __u32 plan_next_flow(void)
 	return (r & plan.mask) + plan.next;
 }
 
-/* The flags of the packet that plan_next_flow() has counted. */
+/* With PLAN_SHORT, writes the TCP flags of the packet that plan_next_flow() has just counted. */
 static __always_inline void plan_write_short_flags(__u8 *tcp)
 {
-	__u64 flags = 0x101110181002; /* from the lowest byte: SYN, ACK, request, ACK, FIN, ACK */
+	/* One byte per packet, lowest first: SYN, ACK, request (PSH and ACK), ACK, FIN, ACK. */
+	__u64 flags = 0x101110181002;
 
 	if (plan.sequential == PLAN_SHORT)
 		tcp[13] = flags >> (plan.next - 1) % SHORT_PACKETS * 8;
 }
 
-/* Clients use any of 32,768 ports. Not in turn: that would place their connections in an order. */
+/*
+ * Returns the flow's client port, in network byte order. By default the port is a hash of the flow, one of 32,768
+ * values. Consecutive ports would put the connections into the table in a regular order.
+ */
 static __always_inline __u16 plan_client_port(__u32 flow)
 {
 	switch (plan.distribution) {
@@ -128,6 +187,7 @@ static __always_inline __u16 plan_client_port(__u32 flow)
 	}
 }
 
+/* Returns the last four bytes of the flow's client address, in network byte order. */
 static __always_inline __u32 plan_client_address(__u32 flow)
 {
 	if (plan.distribution == CLIENTS_PORTS)
@@ -139,7 +199,10 @@ static __always_inline __u32 plan_client_address(__u32 flow)
 	return bpf_htonl(plan.client + flow);
 }
 
-/* Records the request that the candidate has left in the frame. */
+/*
+ * Stores the addresses, ports and sequence number of the request that the candidate has rewritten and left in the
+ * buffer.
+ */
 static __always_inline void plan_record_request(struct frame_tuple *in_frame)
 {
 	__u32 flow = plan.unrecorded - 1;
@@ -150,7 +213,10 @@ static __always_inline void plan_record_request(struct frame_tuple *in_frame)
 	plan.unrecorded = 0;
 }
 
-/* The acknowledgement of the plan's frame counts from the request's sequence number. */
+/*
+ * Turns the frame into the server's reply to the flow's recorded request. The acknowledgment number in the template
+ * frame is relative to the request's sequence number.
+ */
 static __always_inline void plan_write_reply(struct frame_tuple *in_frame, __u32 flow)
 {
 	struct frame_tuple *request = bpf_map_lookup_elem(&recorded, &flow);
@@ -166,9 +232,11 @@ static __always_inline void plan_write_reply(struct frame_tuple *in_frame, __u32
 }
 
 /*
- * Writes the whole frame again; 0: there is no room, or nothing to send. The atomic addition empties the processor's store
- * buffer: a driver's packet does not lie there either, and a program that reads a word of which half was just
- * written would have to wait for it.
+ * Overwrites the buffer with the next packet. Returns true if the candidate should run. Returns false if the buffer is
+ * too short, the plan is stopped, or this repetition only recorded the previous request.
+ *
+ * The final atomic addition drains the CPU's store buffer. A packet from a real driver is not in the store buffer
+ * either, and a candidate that loads a word of which one half has just been written would stall.
  */
 static __always_inline bool plan_write_frame(void *data, void *end)
 {

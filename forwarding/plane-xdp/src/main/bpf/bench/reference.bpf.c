@@ -1,7 +1,14 @@
 // SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0)
 /*
- * References for measurements of the plane at XDP, in the kernel's test-run: R0 nothing, R1 a bare redirect,
- * R2 a director with the kernel's LRU hash (lru.h). The sender writes the packet and calls the candidate.
+ * reference: the XDP programs of the benchmarks, which mostly run in the kernel's test run (BPF_PROG_TEST_RUN). No
+ * production packet runs through this file.
+ *
+ * `sender` generates a packet (plan.h) and tail-calls the "candidate", which is the program to be measured. The
+ * candidate is either a program of the data plane or one of three baselines:
+ *
+ *   R0  r0_nothing  does nothing, and so shows the cost of the sender itself
+ *   R1  r1_swap     swaps the MAC addresses and redirects the frame
+ *   R2  r2_lru      is a load balancer that keeps its connections in the kernel's LRU hash map (lru.h)
  */
 #include <linux/bpf.h>
 #include <bpf/bpf_helpers.h>
@@ -11,6 +18,7 @@
 #include "lru.h"
 #include "plan.h"
 
+/* Slot 0 holds the program to be measured. PacketSender.java sets it. */
 struct {
 	__uint(type, BPF_MAP_TYPE_PROG_ARRAY);
 	__uint(max_entries, 1);
@@ -18,13 +26,20 @@ struct {
 	__type(value, __u32);
 } candidate SEC(".maps");
 
+/*
+ * Restores the frame's length, writes the next packet and tail-calls the candidate. Returns XDP_ABORTED if no candidate
+ * ran.
+ */
 SEC("xdp")
 int sender(struct xdp_md *ctx)
 {
 	__s64 excess = (void *)(long)ctx->data_end - (void *)(long)ctx->data;
 
-	OPTIMIZER_HIDE_VAR(excess); /* else clang subtracts pointers in 32 bits */
-	/* Takes off what a tunnel put on; of a candidate that put nothing on it costs the same. */
+	OPTIMIZER_HIDE_VAR(excess); /* Keeps clang from subtracting the pointers in 32 bits. */
+	/*
+	 * Undoes the candidate's change to the length, such as a tunnel header. The call costs the same if the
+	 * candidate changed nothing.
+	 */
 	if (plan.tunnel &&
 	    (plan.tunnel == PLAN_REPLACED ? bpf_xdp_adjust_tail(ctx, plan.bytes - excess)
 					  : bpf_xdp_adjust_head(ctx, excess - plan.bytes)))
@@ -48,7 +63,7 @@ int r1_swap(struct xdp_md *ctx)
 		       : XDP_PASS;
 }
 
-/* Addressed to the device, and not only seen by it? */
+/* Returns whether the frame's destination MAC is that of the ingress device. XDP also sees frames for other hosts. */
 static __always_inline bool ref_is_for_device(struct xdp_md *ctx)
 {
 	__u32 device_idx = ctx->ingress_ifindex % DEVICES;
@@ -70,8 +85,9 @@ int r2_lru(struct xdp_md *ctx)
 }
 
 /*
- * A packet that has been through the director begins again, so that nobody has to send while others forward:
- * the frame's header from the plan, all hops left. It ends when the plan has no client.
+ * Sends a packet that has passed through the director back to it, so that packets circulate and no CPU has to generate
+ * traffic during a measurement. Restores the MAC addresses from the plan's template frame, resets the TTL, and counts
+ * the packet in plan.next. Drops the packet once plan.mask is 0, which ends the circulation.
  */
 SEC("xdp")
 int again(struct xdp_md *ctx)

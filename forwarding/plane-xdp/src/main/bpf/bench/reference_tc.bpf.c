@@ -1,5 +1,16 @@
 // SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0)
-/* References for measurements of the plane at tc, behind the driver. */
+/*
+ * reference_tc: the tc programs of the benchmarks, which mostly run in the kernel's test run (BPF_PROG_TEST_RUN). They
+ * are the counterparts of the XDP programs in reference.bpf.c. No production packet runs through this file.
+ *
+ * `sender` generates a packet (plan.h) and tail-calls the "candidate", which is the program to be measured. The
+ * candidate is either a program of the data plane or one of these baselines:
+ *
+ *   R0  r0_nothing  does nothing, and so shows the cost of the sender itself
+ *   R1  r1_swap     swaps the MAC addresses and redirects the frame
+ *       r1_room     does the same, and also makes room for a tunnel header
+ *   R2  r2_lru      is a load balancer that keeps its connections in the kernel's LRU hash map (lru.h)
+ */
 #include <linux/bpf.h>
 #include <linux/pkt_cls.h>
 #include <bpf/bpf_helpers.h>
@@ -11,6 +22,7 @@
 
 #define PACKET_HOST 0
 
+/* Slot 0 holds the program to be measured. PacketSender.java sets it. */
 struct {
 	__uint(type, BPF_MAP_TYPE_PROG_ARRAY);
 	__uint(max_entries, 1);
@@ -18,12 +30,17 @@ struct {
 	__type(value, __u32);
 } candidate SEC(".maps");
 
+/*
+ * Restores the frame's length, writes the next packet and tail-calls the candidate. Returns TC_ACT_SHOT if no candidate
+ * ran.
+ */
 SEC("tc")
 int sender(struct __sk_buff *skb)
 {
 	/*
-	 * Takes off what a tunnel put on: some 8 ns more than where nothing is. Who tells the device of
-	 * a tunnel cannot be measured so: the kernel remembers it, and refuses the next one.
+	 * Removes the tunnel header that the candidate has added, which takes about 8 ns longer than if there is none.
+	 * A candidate that passes the BPF_F_ADJ_ROOM_ENCAP flags cannot be measured in this way: the kernel remembers
+	 * that the skb is encapsulated, and refuses to encapsulate it again.
 	 */
 	if (plan.tunnel && bpf_skb_adjust_room(skb, plan.bytes - skb->len, BPF_ADJ_ROOM_MAC, 0))
 		return TC_ACT_SHOT;
@@ -46,7 +63,10 @@ int r1_swap(struct __sk_buff *skb)
 		       : TC_ACT_UNSPEC;
 }
 
-/* R1 with room for an IP header: only the kernel can make it, so no tunnel costs less. */
+/*
+ * Baseline R1, plus room for an outer IP header. At tc only a kernel helper can make that room, so no tunnel can cost
+ * less than this.
+ */
 SEC("tc")
 int r1_room(struct __sk_buff *skb)
 {

@@ -1,7 +1,20 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * The fast path of full NAT, for both hooks: data of established connections. Other packets
- * take the stages and hooks/…_full_nat.h.
+ * fast_fnat: the fast path for data packets of established full NAT connections, at both hooks (XDP and tc).
+ * fast_path.h calls it.
+ *
+ * Full NAT rewrites both ends of a packet. The server sees the connection come from a "local address" of the director
+ * and a "local port" that was allocated for the connection:
+ *
+ *   request  client:40000 -> VIP:80      becomes  local:2000 -> server:8080   fast_fnat_request()
+ *   reply    server:8080 -> local:2000   becomes  VIP:80 -> client:40000      fast_fnat_reply()
+ *
+ * A request finds its local port in a struct conn_lport, which has the same index as its connection entry. A reply
+ * finds its client in the struct local_port of its destination port.
+ *
+ * This file allocates no port and changes no connection state. For handshakes, FINs, resets, translation between IPv4
+ * and IPv6 and other rare cases, the functions return TO_SLOW_PATH before they change the packet. The slow path and
+ * xdp_fnat.h or tc_fnat.h then handle it.
  */
 #ifndef SLUICE_FAST_FNAT_H
 #define SLUICE_FAST_FNAT_H
@@ -9,13 +22,20 @@
 #include "../datapath/fast/fast_reply.h"
 #include "../datapath/fast/fast_tcp_adjust.h"
 
-/* A constant: in a plane without these tables the verifier takes out what depends on it. */
+/*
+ * Returns whether this plane was created with full-sized tables for full NAT. The result is a load-time constant, so in
+ * other planes the verifier removes the code that depends on it.
+ */
 static __always_inline bool fnat_has_tables(void)
 {
 	return LOAD_TIME_CONST(given_mask) >= 16;
 }
 
-/* Has this service servers with full NAT? Only a hint: without it their packets take a call more. */
+/*
+ * Returns whether the service with the key `endpoint` probably has full NAT servers. Only the first way of the
+ * service's first bucket is checked. The result is only a hint: after a false "no", a packet is still forwarded, at the
+ * cost of one more function call.
+ */
 static __always_inline int fast_is_fnat_service(__u64 endpoint)
 {
 	struct service_bucket *bucket;
@@ -27,7 +47,10 @@ static __always_inline int fast_is_fnat_service(__u64 endpoint)
 	       READ_ONCE(bucket->way[0].key) == endpoint;
 }
 
-/* Reads where the flow's port mostly is, so that the memory sends it together with the entry, and not after it. */
+/*
+ * Prefetches the cache line that usually holds the flow's local port, so that this cache miss overlaps with that of the
+ * connection entry.
+ */
 static __always_inline void conn_lport_prefetch(const struct flow *flow)
 {
 	struct conn_lport *conn_lport =
@@ -37,7 +60,7 @@ static __always_inline void conn_lport_prefetch(const struct flow *flow)
 		(void)READ_ONCE(conn_lport->owner_tag);
 }
 
-/* The port at the same place as this entry of the main table. */
+/* Returns the struct conn_lport that has the same set and way as `conn`, which must be an entry of the main table. */
 static __always_inline struct conn_lport *conn_lport_of(struct conn *conn)
 {
 	struct conn_set *first = TABLE_AT_MASKED(conns, 0);
@@ -46,12 +69,16 @@ static __always_inline struct conn_lport *conn_lport_of(struct conn *conn)
 	if (!first)
 		return NULL;
 	offset = (void *)conn - (void *)first;
-	OPTIMIZER_HIDE_VAR(offset); /* else clang subtracts pointers in 32 bits */
+	OPTIMIZER_HIDE_VAR(offset); /* Keeps clang from subtracting the pointers in 32 bits. */
 	return conn_lport_at(TABLE_MAIN, offset / sizeof(struct conn_set),
 			     offset / sizeof(struct conn));
 }
 
-/* New addresses and ports on both ends; hops, MACs and the rest are done. tcp_csum_diff: by fast_adjust_tcp(). */
+/*
+ * Replaces both addresses and both ports, and updates the checksums. The caller has already updated the TTL, the MAC
+ * addresses and the TCP sequence numbers. tcp_csum_diff is the checksum difference that fast_adjust_tcp() returned, or
+ * 0.
+ */
 static __always_inline void fast_fnat_rewrite(struct packet *pkt, const struct address *source,
 					      const struct address *destination, __u16 source_port,
 					      __u16 destination_port, __u32 tcp_csum_diff,
@@ -62,7 +89,10 @@ static __always_inline void fast_fnat_rewrite(struct packet *pkt, const struct a
 					       source_port + destination_port;
 
 	if (pkt_is_ipv6(pkt)) {
-		/* Else clang adds later, and keeps all words on the stack, of which Linux 6.1 has too little. */
+		/*
+		 * The barriers make clang add each address at once. Otherwise it would keep all their words on the
+		 * stack, which is too small for that on Linux 6.1.
+		 */
 		addr_csum_diff = csum_address_diff(addr_from_in6(&pkt->ip6->saddr), source);
 		OPTIMIZER_HIDE_VAR(addr_csum_diff);
 		addr_csum_diff += csum_address_diff(addr_from_in6(&pkt->ip6->daddr), destination);
@@ -81,7 +111,11 @@ static __always_inline void fast_fnat_rewrite(struct packet *pkt, const struct a
 	ctx_fnat_update_csum(pkt, addr_csum_diff, port_csum_diff + tcp_csum_diff, csum_complete);
 }
 
-/* The port of a request with LPORT_SLOW_PATH, if its numbers only have to be shifted; else 0. */
+/*
+ * Checks a request whose connection has the flag LPORT_SLOW_PATH. Returns its struct local_port if the segment only
+ * needs offsets added to its sequence numbers and timestamps, which the fast path can do. Returns NULL if the segment
+ * needs the slow path, or if another client has taken the port.
+ */
 static __always_inline struct local_port *fast_fnat_lport_to_adjust(struct packet *pkt,
 								    struct real *real,
 								    struct address *local,
@@ -102,7 +136,13 @@ static __always_inline struct local_port *fast_fnat_lport_to_adjust(struct packe
 		       : NULL;
 }
 
-/* A client's packet to its server, or TO_SLOW_PATH. c and meta: the entry that was found for this flow. */
+/*
+ * Forwards a client's packet to its full NAT server. `conn` is the flow's connection entry, and `meta` is the value of
+ * conn->meta that the lookup read. Returns the hook's action, or TO_SLOW_PATH with the packet unchanged.
+ *
+ * No lock is taken, so another CPU may reuse the entry at any time. The local port is therefore read first, and used
+ * only if its owner tag and the entry's key still match the flow.
+ */
 static __always_inline int fast_fnat_request(CTX_TYPE *ctx, void *data, __u32 family,
 					     const struct flow *flow, struct conn *conn, __u32 meta)
 {
@@ -129,7 +169,10 @@ static __always_inline int fast_fnat_request(CTX_TYPE *ctx, void *data, __u32 fa
 	    udp_has_no_checksum(&pkt) ||
 	    (READ_ONCE(conn->key) ^ flow->key) & (CLIENT_MASK | KEY_LOCK))
 		return TO_SLOW_PATH;
-	/* The client may send a TOA of its own at any time: datapath/client_addr/client_addr_options.h */
+	/*
+	 * If the server learns the client's address from a TCP option (TOA), the client could forge that option in any
+	 * segment. The slow path removes such options (datapath/client_addr/client_addr_options.h).
+	 */
 	if (conn_lport.addr_flags & DELIVERY_BITS &&
 	    !tcp_has_common_options(pkt.l4, (void *)(long)ctx->data_end))
 		return TO_SLOW_PATH;
@@ -156,7 +199,9 @@ static __always_inline int fast_fnat_request(CTX_TYPE *ctx, void *data, __u32 fa
 	return ctx_redirect(ctx, hop->ifindex);
 }
 
-/* The same for a caller that has the flow no more. */
+/*
+ * Like fast_fnat_request(), for a caller that no longer has the struct flow. Computes the flow again from the headers.
+ */
 static __always_inline int fast_fnat_request_reparse(CTX_TYPE *ctx, void *data, __u32 family,
 						     struct conn *conn, __u32 meta)
 {
@@ -179,7 +224,14 @@ static __noinline int fast_fnat_request6(CTX_TYPE *ctx, void *data, struct conn 
 	return fast_fnat_request_reparse(ctx, data, FAMILY_IPV6, conn, meta);
 }
 
-/* The client that this port stands for, if its connection is one for the fast path: its service; else 0. */
+/*
+ * Finds and refreshes the connection that owns the local port to which a reply is addressed. Sets pkt->real_idx, and
+ * sets pkt->destination_port to the client's port. Returns the connection's service, or NULL if the reply needs the
+ * slow path.
+ *
+ * Replies take no lock, so the port's key is checked again at the end: another CPU may have given the port to a new
+ * client.
+ */
 static __always_inline struct service *fast_fnat_find_client(struct packet *pkt,
 							     struct local_port *lport)
 {
@@ -192,7 +244,10 @@ static __always_inline struct service *fast_fnat_find_client(struct packet *pkt,
 
 	lport = ADDR_DEP(lport, key);
 	real = TABLE_AT(reals, lport->real_idx);
-	/* Another port than the service's is one of FTP's data. */
+	/*
+	 * A reply from another port than the server's configured one belongs to an FTP data connection, and takes the
+	 * slow path.
+	 */
 	if (!service || !service->port || service->mark || service->family != pkt->family ||
 	    !real || lport->server_port != real->port ||
 	    (unlikely(lport->slow_path) && !fast_can_adjust_tcp(pkt, lport)))
@@ -208,7 +263,11 @@ static __always_inline struct service *fast_fnat_find_client(struct packet *pkt,
 	return service;
 }
 
-/* A server's reply to a local port, or TO_SLOW_PATH. The caller's pointer may be void, as far as the verifier knows. */
+/*
+ * Forwards a server's reply, which is addressed to a local port, to the client. Returns the hook's action, or
+ * TO_SLOW_PATH with the packet unchanged. Reads the packet pointers from the context again, because the verifier may
+ * consider the caller's pointers invalid.
+ */
 static __always_inline int fast_fnat_reply(CTX_TYPE *ctx, __u32 family)
 {
 	void *data = (void *)(long)ctx->data, *end = (void *)(long)ctx->data_end;

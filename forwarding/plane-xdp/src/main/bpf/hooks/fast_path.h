@@ -1,7 +1,36 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * The fast path of both hooks. The hook defines what differs: CTX_HOOK, CTX_TYPE, CTX_ACT_DROP, ctx_pass,
- * CTX_HOP_FLAGS, ctx_call_slow_path, ctx_call_fnat_request, and how a frame is measured, rewritten and sent (xdp_write.h, tc_write.h).
+ * fast_path: the path of one packet of an established IPv4 connection with direct routing, in order:
+ *
+ * 1. sluice_xdp() or sluice_tc(), the hook's entry program, checks that the frame is addressed to this device and has
+ *    an IP header without options. It calls fast_process(), at the end of this file.
+ * 2. fast_parse() locates the headers, and fast_classify() recognizes a data packet. A SYN branches off to fast_syn(),
+ *    and a FIN or reset to fast_transition(). A fragment, an expiring TTL or another protocol than TCP and UDP branches
+ *    off to the slow path.
+ * 3. svc_lookup_fast() finds the service by destination address, port and protocol. A packet without a service branches
+ *    off to fast_no_service(), which handles the replies of NAT and full NAT servers. A packet for a full NAT service
+ *    branches off to fast_forward_fnat().
+ * 4. fast_find_request_conn() finds the connection entry, which names the real server. A packet without an entry
+ *    branches off to fast_transition(), because it may be the ACK that completes a handshake, and from there to the
+ *    slow path.
+ * 5. fast_forward_established() compares the packet's length with the MTU in the server's dr_hop. NAT and tunnel
+ *    packets branch off here, to fast_forward_rewritten(), because the daemon sets that MTU to 0 for every server that
+ *    needs more than new MAC addresses.
+ * 6. fast_refresh_conn() updates the entry's time, and stats_count_fast_packet() counts the packet. If the entry's
+ *    state has to change, the packet branches off to fast_transition().
+ * 7. pkt_decrement_ttl() and eth_write_macs() rewrite the frame, and ctx_redirect() sends it to the server.
+ *
+ * The fast path is this code for common packets, which is compiled into the entry program of both hooks (XDP and tc).
+ * The slow path is the complete pipeline (datapath/packet/pipeline.h), a separate program that handles all other
+ * packets. A function that cannot handle a packet leaves it unchanged and returns TO_SLOW_PATH. ctx_call_slow_path()
+ * then tail-calls the slow path, which starts from the beginning.
+ *
+ * IPv6 takes the same steps. `family` is always a compile-time constant, so a function that is not inlined exists
+ * twice, with the suffixes 4 and 6.
+ *
+ * The including file defines what differs between the hooks: CTX_HOOK, CTX_TYPE, CTX_ACT_DROP, CTX_HOP_FLAGS,
+ * ctx_pass(), ctx_call_slow_path() and ctx_call_fnat_request(). xdp_write.h and tc_write.h define the other ctx_
+ * functions, which measure, rewrite and send a frame.
  */
 #ifndef SLUICE_FAST_PATH_H
 #define SLUICE_FAST_PATH_H
@@ -12,7 +41,11 @@
 #include "../datapath/sync/sync_record.h"
 #include "fast_fnat.h"
 
-/* Rewrites the packet for its server, by whatever method; 0: that failed. */
+/*
+ * Rewrites a client's packet for its server. Every forwarding method writes the next hop's MAC addresses. METHOD_TUN
+ * also adds the tunnel header, and METHOD_NAT replaces the destination address and port. Returns false if the tunnel
+ * header could not be added.
+ */
 static __always_inline bool fast_rewrite(struct packet *pkt, __u32 real_idx, struct next_hop *hop,
 					 __u32 method)
 {
@@ -37,7 +70,10 @@ static __always_inline bool fast_rewrite(struct packet *pkt, __u32 real_idx, str
 	return true;
 }
 
-/* Sends a client's packet that has been counted, and whose server fast_can_forward(). */
+/*
+ * Decrements the TTL of a client's packet, rewrites the packet and sends it to its server. The caller has counted the
+ * packet and checked fast_can_forward(). Returns the hook's action.
+ */
 static __always_inline int fast_send(struct packet *pkt, __u32 real_idx, struct next_hop *hop,
 				     __u32 method)
 {
@@ -49,8 +85,9 @@ static __always_inline int fast_send(struct packet *pkt, __u32 real_idx, struct 
 }
 
 /*
- * Forwards a client's packet to its server, by whatever method, or TO_SLOW_PATH. conn: the entry; 0: the
- * connection is new.
+ * Forwards a client's packet by direct routing, NAT or a tunnel. `conn` is the connection entry and `meta` its meta
+ * word. For the SYN of a new connection, `conn` is NULL and `meta` is the result of fast_open_conn(). Returns the
+ * hook's action, or TO_SLOW_PATH.
  */
 static __always_inline int fast_forward_request(CTX_TYPE *ctx, void *data, __u32 family,
 						struct conn *conn, __u32 meta)
@@ -65,7 +102,7 @@ static __always_inline int fast_forward_request(CTX_TYPE *ctx, void *data, __u32
 		return TO_SLOW_PATH;
 	fast_parse(&pkt, family, data);
 	pkt.real = real;
-	method = READ_ONCE(real->method); /* Java may change it at any moment */
+	method = READ_ONCE(real->method); /* Read only once, because the daemon may change it at any time. */
 	hop = real_hop(real);
 	if (!fast_can_forward(&pkt, real, hop, method) ||
 	    (conn && !fast_refresh_conn(conn, meta, clock_now())) ||
@@ -74,7 +111,10 @@ static __always_inline int fast_forward_request(CTX_TYPE *ctx, void *data, __u32
 	return fast_send(&pkt, real_idx, hop, method);
 }
 
-/* Static, like the other functions here: the verifier knows from the caller that the headers are there. */
+/*
+ * These functions are static, like most in this file. The verifier checks a static function in its caller's context,
+ * and so knows that the headers lie within the packet.
+ */
 static __noinline int fast_forward_request4(CTX_TYPE *ctx, void *data, struct conn *conn,
 					    __u32 meta)
 {
@@ -87,7 +127,10 @@ static __noinline int fast_forward_request6(CTX_TYPE *ctx, void *data, struct co
 	return fast_forward_request(ctx, data, FAMILY_IPV6, conn, meta);
 }
 
-/* Sends a segment whose entry has changed. Its headers are read again: before Linux 6.9 the stack has no room for them. */
+/*
+ * Counts and sends a segment after fast_transition() has changed its connection entry. Returns the hook's action. The
+ * headers are parsed again, because before Linux 6.9 the stack is too small to keep them in the meantime.
+ */
 static __always_inline int fast_send_after_transition(CTX_TYPE *ctx, __u32 family, __u64 real_idx,
 						      struct next_hop *hop, __u32 method)
 {
@@ -104,7 +147,12 @@ static __always_inline int fast_send_after_transition(CTX_TYPE *ctx, __u32 famil
 	return fast_send(&pkt, real_idx, hop, method);
 }
 
-/* A client's segment without a SYN that may change its entry, or TO_SLOW_PATH. The caller has classified it. */
+/*
+ * Handles a client's TCP segment that may change the state of its connection: the ACK that completes the handshake, a
+ * FIN, a reset, or a segment that follows one of these. Updates the entry, moves it from the table of half-open
+ * connections to the main table if the handshake is complete, and forwards the segment. fast_classify() must have
+ * accepted the packet, and it must not be a SYN. Returns the hook's action, or TO_SLOW_PATH.
+ */
 static __always_inline int fast_transition(CTX_TYPE *ctx, __u32 family)
 {
 	void *data = (void *)CTX_FIELD(ctx, data), *end = (void *)CTX_FIELD(ctx, data_end);
@@ -132,7 +180,10 @@ static __always_inline int fast_transition(CTX_TYPE *ctx, __u32 family)
 		return TO_SLOW_PATH;
 	method = READ_ONCE(pkt.real->method);
 	hop = real_hop(pkt.real);
-	/* Nothing may fail once the entry has changed: the stages would change it again. */
+	/*
+	 * All checks come before the update. Once the entry has changed, the packet must not take the slow path, which
+	 * would change the entry a second time.
+	 */
 	if (!fast_can_forward(&pkt, pkt.real, hop, method) ||
 	    conn_is_expired(meta, req->flow.now - READ_ONCE(conn->last_seen)) ||
 	    !conn_update_on_request(req, table, conn, meta, pkt.real))
@@ -142,7 +193,7 @@ static __always_inline int fast_transition(CTX_TYPE *ctx, __u32 family)
 	return fast_send_after_transition(ctx, family, MASK_INDEX_reals(meta), hop, method);
 }
 
-/* Not static, so that they are verified once, and not for each caller. */
+/* These two functions are global, so that the verifier checks each of them once and not at every call site. */
 __noinline int fast_transition4(CTX_TYPE *ctx)
 {
 	return fast_transition(ctx, FAMILY_IPV4);
@@ -153,7 +204,10 @@ __noinline int fast_transition6(CTX_TYPE *ctx)
 	return fast_transition(ctx, FAMILY_IPV6);
 }
 
-/* A NAT server's reply, or TO_SLOW_PATH. */
+/*
+ * Forwards a reply of the NAT server real_idx to its client, with the VIP and the service's port as its source. Returns
+ * the hook's action, or TO_SLOW_PATH.
+ */
 static __always_inline int fast_nat_reply(CTX_TYPE *ctx, void *data, __u32 family, __u32 real_idx)
 {
 	struct packet pkt = {
@@ -186,15 +240,21 @@ static __noinline int fast_nat_reply6(CTX_TYPE *ctx, void *data, __u32 real_idx)
 	return fast_nat_reply(ctx, data, FAMILY_IPV6, real_idx);
 }
 
-/* Is the packet certainly for no service? There may be services that its address and port do not show. */
+/*
+ * Returns whether the packet certainly belongs to no service. candidate_idx is the result of the exact lookup by
+ * address and port. That lookup misses the services for firewall marks, FTP and all ports, so the result is false while
+ * any of them exists. It is also false while packets are traced.
+ */
 static __always_inline bool fast_is_for_no_service(__u32 candidate_idx)
 {
 	return !candidate_idx && !(config.features & (WILDCARD_FEATURES | FEATURE_TRACE));
 }
 
 /*
- * Makes the SYN of a new connection ready for PROGRAM_FNAT_REQUEST, as the stages do with full NAT: TO_FNAT_REQUEST, or
- * TO_SLOW_PATH.
+ * Prepares the SYN of a new full NAT connection in the same way as the slow path: rewrites its destination as for NAT,
+ * and fills in the per-CPU struct fnat_request. Returns TO_FNAT_REQUEST, after which the caller tail-calls
+ * PROGRAM_FNAT_REQUEST to allocate a local port and rewrite the source. Returns TO_SLOW_PATH if the SYN is a special
+ * case.
  */
 static __always_inline int fast_fnat_syn(CTX_TYPE *ctx, void *data, __u32 family, __u32 real_idx)
 {
@@ -232,7 +292,7 @@ static __always_inline int fast_fnat_syn(CTX_TYPE *ctx, void *data, __u32 family
 	return TO_FNAT_REQUEST;
 }
 
-/* Functions of their own: opening a connection needs the rest of the stack. */
+/* These functions are not inlined into fast_syn(), because opening a connection needs the rest of its stack. */
 static __noinline int fast_fnat_syn4(CTX_TYPE *ctx, void *data, __u32 real_idx)
 {
 	return fast_fnat_syn(ctx, data, FAMILY_IPV4, real_idx);
@@ -243,6 +303,10 @@ static __noinline int fast_fnat_syn6(CTX_TYPE *ctx, void *data, __u32 real_idx)
 	return fast_fnat_syn(ctx, data, FAMILY_IPV6, real_idx);
 }
 
+/*
+ * Returns whether the server's connections get a local port, as they do with full NAT and with NAT behind the SYN
+ * proxy.
+ */
 static __always_inline bool fast_real_uses_lports(__u32 real_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
@@ -250,7 +314,12 @@ static __always_inline bool fast_real_uses_lports(__u32 real_idx)
 	return fnat_has_tables() && real && real->flags & REAL_FNAT;
 }
 
-/* A SYN; TO_SLOW_PATH or TO_FNAT_REQUEST. */
+/*
+ * Handles a SYN: looks up its service, schedules a server, creates the connection entry and forwards the packet.
+ * Returns the hook's action, TO_SLOW_PATH or TO_FNAT_REQUEST.
+ *
+ * A SYN that must be reported to the peers in a sync record takes the slow path, which finds the entry created here.
+ */
 static __always_inline int fast_syn(CTX_TYPE *ctx, void *data, __u32 family)
 {
 	__u32 candidate_idx, service_idx, real_idx;
@@ -289,7 +358,11 @@ static __noinline int fast_syn6(CTX_TYPE *ctx, void *data)
 	return fast_syn(ctx, data, FAMILY_IPV6);
 }
 
-/* A packet to an address and port without a service: perhaps a NAT server's reply. */
+/*
+ * Handles a data packet whose destination matches no service. Forwards it if it is the reply of a NAT or full NAT
+ * server, and passes it to the kernel if it certainly does not concern the data plane. Returns the hook's action, or
+ * TO_SLOW_PATH.
+ */
 static __always_inline int fast_no_service(CTX_TYPE *ctx, void *data, __u32 family,
 					   __u32 candidate_idx)
 {
@@ -299,7 +372,8 @@ static __always_inline int fast_no_service(CTX_TYPE *ctx, void *data, __u32 fami
 
 	if (config.features & NO_FAST_PATH)
 		return TO_SLOW_PATH;
-	OPTIMIZER_HIDE_VAR(data); /* else clang keeps the headers for this in registers that requests need */
+	/* Otherwise clang keeps header fields for this branch in registers that the path of requests needs. */
+	OPTIMIZER_HIDE_VAR(data);
 	fast_parse(&pkt, family, data);
 	real_idx = config.nat_servers ? fast_find_nat_real(&pkt) : 0;
 	if (!real_idx && fast_is_for_no_service(candidate_idx))
@@ -315,7 +389,11 @@ static __always_inline int fast_no_service(CTX_TYPE *ctx, void *data, __u32 fami
 	return family == FAMILY_IPV6 ? fast_fnat_reply6(ctx) : fast_fnat_reply4(ctx);
 }
 
-/* A packet that needs more than new MACs, or TO_SLOW_PATH. One call for each method: a return takes as long as the rest. */
+/*
+ * Forwards a client's packet that needs more than new MAC addresses, as with NAT, full NAT or a tunnel. Returns the
+ * hook's action, or TO_SLOW_PATH. Each method takes only one function call, because returning from a function takes as
+ * long as the rest of the work.
+ */
 static __always_inline int fast_forward_rewritten(CTX_TYPE *ctx, void *data, __u32 family,
 						  struct real *real, struct conn *conn, __u32 meta)
 {
@@ -326,13 +404,16 @@ static __always_inline int fast_forward_rewritten(CTX_TYPE *ctx, void *data, __u
 				     : fast_forward_request4(ctx, data, conn, meta);
 }
 
-/* Result of a slower path; TO_SLOW_PATH continues in the full program. */
+/* Returns `action`, or tail-calls the slow path if `action` is TO_SLOW_PATH. */
 static __always_inline int fast_or_slow_path(CTX_TYPE *ctx, __u32 family, int action)
 {
 	return action != TO_SLOW_PATH ? action : ctx_call_slow_path(ctx, family);
 }
 
-/* The same for a client's packet, which may only have to change its entry. */
+/*
+ * Like fast_or_slow_path(), but tries fast_transition() first, because a client's packet may only need a change of its
+ * connection's state.
+ */
 static __always_inline int fast_or_transition(CTX_TYPE *ctx, __u32 family, int action)
 {
 	if (action == TO_SLOW_PATH)
@@ -340,7 +421,10 @@ static __always_inline int fast_or_transition(CTX_TYPE *ctx, __u32 family, int a
 	return fast_or_slow_path(ctx, family, action);
 }
 
-/* A data packet of this entry: sent here with direct routing, else by a call. */
+/*
+ * Forwards a client's data packet whose connection entry has been found. Direct routing is handled inline, and the
+ * other methods by a function call. Returns the hook's action.
+ */
 static __always_inline int fast_forward_established(CTX_TYPE *ctx, struct packet *pkt,
 						    struct conn *conn, __u32 meta, __u32 now)
 {
@@ -353,6 +437,11 @@ static __always_inline int fast_forward_established(CTX_TYPE *ctx, struct packet
 		return ctx_call_slow_path(ctx, family);
 	dr_hop = &real->dr_hop;
 	dr_mtu = READ_ONCE(dr_hop->mtu[CTX_HOOK]);
+	/*
+	 * This is more than an MTU check: NAT and tunnel packets branch off here, too. The daemon sets dr_hop.mtu to 0
+	 * unless the server uses direct routing and can be reached from this hook. One comparison thus catches NAT,
+	 * full NAT, tunnels, a removed server, an unresolved next hop, and a packet that really exceeds the MTU.
+	 */
 	if (unlikely(pkt->ip_bytes > dr_mtu))
 		return fast_or_transition(
 			ctx, family,
@@ -361,6 +450,7 @@ static __always_inline int fast_forward_established(CTX_TYPE *ctx, struct packet
 		      !fast_refresh_closing_conn(conn, meta, now)) ||
 		     !stats_count_fast_packet(real_idx, pkt->ip_bytes)))
 		return fast_or_transition(ctx, family, TO_SLOW_PATH);
+	/* The MAC addresses are valid only while the MTU is not 0, so they must be read after it. */
 	dr_hop = ADDR_DEP(dr_hop, dr_mtu);
 	ifindex = READ_ONCE(dr_hop->ifindex);
 	pkt_decrement_ttl(pkt);
@@ -369,7 +459,11 @@ static __always_inline int fast_forward_established(CTX_TYPE *ctx, struct packet
 	return ctx_redirect(ctx, ifindex);
 }
 
-/* A data packet to a service with full NAT: without a call, and with one hash for entry and port. */
+/*
+ * Forwards a client's data packet for a full NAT service. Everything is inlined, and one hash locates both the
+ * connection entry and its local port. If the connection's server turns out to use another method, the packet continues
+ * in fast_forward_established(). Returns the hook's action.
+ */
 static __always_inline int fast_forward_fnat(CTX_TYPE *ctx, void *data, __u32 family,
 					     __u32 service_idx, __u64 endpoint)
 {
@@ -394,8 +488,12 @@ static __always_inline int fast_forward_fnat(CTX_TYPE *ctx, void *data, __u32 fa
 }
 
 /*
- * Data packets with direct routing are handled here, others in functions of their own, which leave the
- * registers to this one.
+ * The entry point of the fast path. The caller has checked that the frame holds IPv4 without options or IPv6, and that
+ * FAST_MIN_FRAME4 or FAST_MIN_FRAME6 bytes are readable. Returns the hook's action, unless it tail-calls another
+ * program.
+ *
+ * Data packets with direct routing are handled inline. Other cases go to separate functions, so that they do not
+ * compete with the common case for registers.
  */
 static __always_inline int fast_process(CTX_TYPE *ctx, void *data, __u32 family)
 {

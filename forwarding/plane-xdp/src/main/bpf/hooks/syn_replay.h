@@ -1,14 +1,28 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * Turns a withheld reset into the client's SYN, which goes through the stages as if the client had repeated it. Where
- * that cannot be done the reset is dropped, and the client does. The hook defines the same as for synproxy_programs.h.
+ * syn_replay: retries a refused connection on another server at once, without waiting for the client to retransmit its
+ * SYN. It is part of redispatch (docs/development/redispatch.md).
+ *
+ * Example: a NAT server responds to a SYN with a reset, because its process has died. The slow path withholds the reset
+ * from the client (VERDICT_WITHHELD), copies the saved header of the client's SYN into the per-CPU struct syn_replay,
+ * and tail-calls PROGRAM_SYN_REPLAY. A BPF program cannot create a packet, so syn_replay_run() overwrites the reset
+ * with that SYN and tail-calls the slow path. The slow path treats the SYN as a retransmission, and sends it to another
+ * server.
+ *
+ * If the SYN cannot be rebuilt, the reset is only dropped, and the client's own retransmission moves the connection.
+ *
+ * Both hooks (XDP and tc) include this file, and define the same ctx_ functions as for synproxy_programs.h.
  */
 #ifndef SLUICE_SYN_REPLAY_H
 #define SLUICE_SYN_REPLAY_H
 
 #include "../datapath/synproxy/synproxy.h"
 
-/* Would the stages take the SYN for its service here? A mark's rules may name the clients' device. */
+/*
+ * Returns whether a SYN was saved, and whether the slow path would match it to its service at this device and hook. A
+ * firewall mark's service is excluded, because its rules may name the clients' device, and the reset has arrived on the
+ * server's device.
+ */
 static __always_inline bool syn_replay_is_possible(CTX_TYPE *ctx, struct syn_replay *replay,
 						   __u32 family)
 {
@@ -18,6 +32,7 @@ static __always_inline bool syn_replay_is_possible(CTX_TYPE *ctx, struct syn_rep
 	       !service->mark && !ctx_is_egress(ctx);
 }
 
+/* Writes the addresses, ports, sequence number, flags and options of the saved SYN into spkt. */
 static __always_inline void syn_replay_build(struct synproxy_packet *spkt,
 					     struct syn_replay *replay, __u32 family)
 {
@@ -38,6 +53,10 @@ static __always_inline void syn_replay_build(struct synproxy_packet *spkt,
 			spkt->option[i] = replay->syn.option[i];
 }
 
+/*
+ * The body of PROGRAM_SYN_REPLAY. Counts the withheld packet, replaces it with the client's SYN, and tail-calls the
+ * slow path. Returns CTX_ACT_DROP if that is not possible.
+ */
 static __always_inline int syn_replay_run(CTX_TYPE *ctx, __u32 family)
 {
 	struct syn_replay *replay = syn_replay_scratch();

@@ -1,7 +1,20 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * The SYN proxy's programs that both hooks have. The hook defines what differs: ctx_replace_packet, ctx_tail_call (a tail
- * call), ctx_finish, ctx_send_to_server, and ctx_synproxy_csum_is_complete.
+ * synproxy_programs: the two programs of the SYN proxy that are the same at both hooks (XDP and tc).
+ *
+ * The SYN proxy protects servers from SYN floods. It completes the TCP handshake with the client by a SYN cookie,
+ * without storing anything, and connects to a server only when the client has returned the cookie.
+ * datapath/synproxy/synproxy.h shows the exchange and builds the packets. Both programs are reached by tail calls:
+ *
+ * - PROGRAM_SYNPROXY_COOKIE, synproxy_handle_client(), follows the slow path. It responds to a client's SYN with a
+ *   cookie, and checks the cookie in the client's ACK.
+ * - PROGRAM_SYNPROXY_CONNECT, synproxy_connect_server(), follows PROGRAM_FNAT_REQUEST. It turns the client's ACK into
+ *   the SYN for the server.
+ *
+ * The server's SYN-ACK is handled in tc_synproxy.h.
+ *
+ * The including file (xdp_synproxy.h or tc_synproxy.h) defines what differs between the hooks: ctx_replace_packet(),
+ * ctx_tail_call(), ctx_finish(), ctx_send_back(), ctx_send_to_server() and ctx_synproxy_csum_is_complete().
  */
 #ifndef SLUICE_SYNPROXY_PROGRAMS_H
 #define SLUICE_SYNPROXY_PROGRAMS_H
@@ -10,7 +23,10 @@
 #include "../datapath/synproxy/synproxy.h"
 #include "../datapath/packet/trace.h"
 
-/* Sends the frame back to who sent it; 0: it is cut off. */
+/*
+ * Swaps the source and destination MAC addresses, so that the frame can return to its sender. Returns false if the
+ * frame is truncated.
+ */
 static __always_inline bool eth_swap_macs(CTX_TYPE *ctx)
 {
 	__u16 *mac = (void *)(long)ctx->data, word;
@@ -26,7 +42,10 @@ static __always_inline bool eth_swap_macs(CTX_TYPE *ctx)
 	return true;
 }
 
-/* Does the client that has brought no cookie wait for a record? */
+/*
+ * Returns whether a segment without a valid cookie should be dropped for now instead of being reset, because a peer's
+ * sync record for its connection may still arrive.
+ */
 static __always_inline bool synproxy_client_awaits_sync(__u32 event)
 {
 	struct synproxy_auth *auth = synproxy_auth_scratch();
@@ -34,7 +53,11 @@ static __always_inline bool synproxy_client_awaits_sync(__u32 event)
 	return auth && sync_request_should_wait(auth->challenged_key, auth->now, event);
 }
 
-/* A client's SYN gets a cookie; its first ACK goes through the stages again if it brings one. */
+/*
+ * Handles a client's segment that the slow path has referred to the SYN proxy. A SYN is replaced by a SYN-ACK with a
+ * cookie, which goes back to the client. An ACK with a valid cookie is marked as verified and re-enters the slow path,
+ * which then opens the connection. Returns the hook's action.
+ */
 static __always_inline int synproxy_handle_client(CTX_TYPE *ctx, __u32 family)
 {
 	struct parsed_headers *hdrs = parse_in_new_program(ctx, family);
@@ -63,7 +86,10 @@ static __always_inline int synproxy_handle_client(CTX_TYPE *ctx, __u32 family)
 		ctx_tail_call(ctx, family == FAMILY_IPV6 ? PROGRAM_IPV6 : PROGRAM_IPV4);
 		return CTX_ACT_DROP;
 	}
-	/* Its connection may be on its way here, and the stack would reset it. */
+	/*
+	 * The segment's connection may be about to arrive from a replaced plane or from a peer. Drop the segment,
+	 * because the kernel would reset the connection.
+	 */
 	if (verdict == VERDICT_NO_CONNECTION && migrate_in_progress())
 		verdict = VERDICT_CONTENDED;
 	if (verdict == VERDICT_NO_CONNECTION && sync_is_enabled() &&
@@ -74,8 +100,11 @@ static __always_inline int synproxy_handle_client(CTX_TYPE *ctx, __u32 family)
 }
 
 /*
- * What a client sends to a server that has not answered yet becomes another SYN. When a connection has been half open
- * for too long, the client is refused, as if by its server.
+ * Replaces a verified client's segment with a SYN to its server. This happens to the client's first ACK, and to its
+ * later segments until the server responds, so those act as retransmissions of the SYN.
+ *
+ * If the server has not responded within the SYN_RECV timeout, the segment becomes a reset from the server instead,
+ * which PROGRAM_FNAT_REPLY delivers to the client. Returns the hook's action.
  */
 static __always_inline int synproxy_connect_server(CTX_TYPE *ctx, __u32 family)
 {

@@ -1,5 +1,21 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
-/* The PROXY protocol at tc: the last program of what gets a header. */
+/*
+ * tc_client_addr: inserts the client's address into a full NAT request, at the tc hook. xdp_client_addr.h is the XDP
+ * counterpart.
+ *
+ * With full NAT, a server sees the director's address as the source of a connection. It can learn the client's address
+ * from a "client address header": a PROXY protocol header in front of the client's data, or the TCP option TOA. For
+ * example, a connection's first segment "GET / ..." reaches the server as "PROXY TCP4 198.51.100.1 192.0.2.10 40000
+ * 80\r\nGET / ...".
+ *
+ * datapath/client_addr decides which packets need the header, and builds it. For those packets tc_fnat_request()
+ * tail-calls sluice_tc_tell() (PROGRAM_CLIENT_ADDR), the last program on the slow path. It makes room, writes the
+ * header, updates the checksum and sends the packet.
+ *
+ * The payload of a GSO frame, which holds several packets, cannot be moved. If each packet needs its own header (UDP,
+ * TOA), tc_gso.h segments the frame. Otherwise the header is sent without the payload, and the client retransmits the
+ * payload.
+ */
 #ifndef SLUICE_TC_CLIENT_ADDR_H
 #define SLUICE_TC_CLIENT_ADDR_H
 
@@ -7,15 +23,21 @@
 #include "tc_fnat.h"
 
 /*
- * Makes room for the header behind the headers, at `offset`. The data move and not the headers, as the device may have to
- * finish the checksum, and knows where the segment began.
+ * Opens a gap of `gap` bytes at `offset`, by moving the following `bytes` bytes of the frame toward its end. Anything
+ * after them is cut off. Returns 0 on failure.
+ *
+ * The payload moves instead of the headers, because the device may still have to complete the checksum, and the skb
+ * records where the TCP or UDP header begins.
  */
 __noinline int tc_move_payload(struct __sk_buff *skb, __u32 offset, __u32 bytes, __u32 gap)
 {
 	struct gso_state *gso = gso_scratch();
 	__u64 length = verifier_bound_length(bytes, MAX_GSO_SEGMENT_BYTES);
 
-	/* Longer first: a sum over the whole packet (CHECKSUM_COMPLETE) is void by that. */
+	/*
+	 * Grow the packet first. That makes the kernel discard its sum over the whole packet (CHECKSUM_COMPLETE), which
+	 * would become wrong.
+	 */
 	if (!gso || (!skb->gso_size && bpf_skb_change_tail(skb, skb->len + 1, 0)))
 		return 0;
 	if (length && bpf_skb_load_bytes(skb, offset, gso->move_buffer, length))
@@ -25,7 +47,10 @@ __noinline int tc_move_payload(struct __sk_buff *skb, __u32 offset, __u32 bytes,
 	return !length || !bpf_skb_store_bytes(skb, offset + gap, gso->move_buffer, length, 0);
 }
 
-/* 0: there is no room. */
+/*
+ * Inserts the client address header, and updates the lengths and checksums. With without_payload the header replaces
+ * the payload. Returns false if the packet cannot be enlarged.
+ */
 static __always_inline bool tc_insert_client_addr(struct __sk_buff *skb, struct fnat_request *fnat,
 						  struct client_addr_header *header,
 						  __u32 without_payload)
@@ -42,12 +67,17 @@ static __always_inline bool tc_insert_client_addr(struct __sk_buff *skb, struct 
 	return !length || !bpf_skb_store_bytes(skb, header->offset, header->bytes, length, 0);
 }
 
+/* Counts and drops a packet that needs the client address header but cannot carry it. */
 static __always_inline int tc_drop_without_client_addr(struct fnat_request *fnat)
 {
 	stats_count_event(EVENT_UNTOLD);
 	return tc_fnat_drop(fnat, VERDICT_TOO_BIG);
 }
 
+/*
+ * PROGRAM_CLIENT_ADDR: adds the client address header to the request in fnat_request_scratch(), and sends the request
+ * to its server.
+ */
 SEC("tc")
 int sluice_tc_tell(struct __sk_buff *skb)
 {
@@ -55,7 +85,8 @@ int sluice_tc_tell(struct __sk_buff *skb)
 	struct fnat_request *fnat = fnat_request_scratch();
 	__u32 gso_size = skb->gso_size, without_payload;
 
-	OPTIMIZER_HIDE_VAR(gso_size); /* else clang keeps a pointer to it, which kernels refuse */
+	/* Otherwise clang keeps a pointer to this field of the context, which the verifier rejects. */
+	OPTIMIZER_HIDE_VAR(gso_size);
 	if (!fnat || !header)
 		return TC_ACT_SHOT;
 	if (!client_addr_prepare_header(fnat, header))
@@ -75,7 +106,10 @@ int sluice_tc_tell(struct __sk_buff *skb)
 		fnat_finish_request(fnat, VERDICT_FORWARDED);
 		return tc_gso_send(skb, &tx, skb->len);
 	}
-	/* Many segments in one frame cannot be moved; they go behind a header that was probably received. */
+	/*
+	 * The header will replace the payload of this GSO frame. If the header was sent before, the server has probably
+	 * received it and can use the payload, so an unchanged copy of the frame is sent, too.
+	 */
 	if (gso_size && fnat->addr_method != CLIENT_ADDR_STRIP_PAYLOAD &&
 	    client_addr_was_sent(fnat) && !fnat->resolve_idx)
 		bpf_clone_redirect(skb, fnat->ifindex, 0);

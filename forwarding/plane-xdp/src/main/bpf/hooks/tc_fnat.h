@@ -1,19 +1,43 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
-/* Full NAT at tc: the last program of a request, and the only one of a reply. */
+/*
+ * tc_fnat: the slow-path programs of full NAT at the tc hook. xdp_fnat.h is the XDP counterpart, and
+ * datapath/fnat/fnat.h has the logic that both share.
+ *
+ * Full NAT rewrites both ends of a packet. The server sees the connection come from a "local address" of the director
+ * and a "local port" that is allocated for the connection:
+ *
+ *   request  client:40000 -> VIP:80      becomes  local:2000 -> server:8080
+ *   reply    server:8080 -> local:2000   becomes  VIP:80 -> client:40000
+ *
+ * A request first takes the ordinary NAT path, which rewrites its destination. tc_slow_path(), or the fast path for a
+ * SYN, then tail-calls PROGRAM_FNAT_REQUEST, tc_fnat_request(), which rewrites the source and sends the packet.
+ *
+ * A reply matches no service, so tc_slow_path() tail-calls PROGRAM_FNAT_REPLY, tc_fnat_reply(), which finds the client
+ * by the local port and rewrites both ends.
+ *
+ * If client and server have different IP versions, the IP header is translated, too (NAT46 and NAT64, "xlat"). Data
+ * packets of established connections usually stay in fast_fnat.h and do not come here.
+ */
 #ifndef SLUICE_TC_FNAT_H
 #define SLUICE_TC_FNAT_H
 
 #include "../datapath/fnat/fnat.h"
 #include "tc_gso.h"
 
-/* Corrects TCP's checksum by a change of what it covers, unless the device is to compute it. */
+/*
+ * Updates the TCP checksum after the header or payload has changed by csum_diff. l4 is the offset of the TCP header.
+ * The helper leaves the field alone if the device is going to compute the checksum.
+ */
 static __always_inline void tc_update_tcp_csum(struct __sk_buff *skb, __u32 l4, __u32 csum_diff)
 {
 	if (csum_diff)
 		bpf_l4_csum_replace(skb, (l4 & 0x1ff) + 16, 0, csum_diff, 0);
 }
 
-/* Gives the packet the other family's header; 0: it could not be. */
+/*
+ * Translates the packet between IPv4 and IPv6, with the addresses and ports in xlat_scratch(). Replaces the IP header,
+ * and updates the Ethernet header and the TCP or UDP checksum. Returns 0 on failure.
+ */
 __noinline int tc_xlat(struct __sk_buff *skb)
 {
 	struct xlat *xlat = xlat_scratch();
@@ -40,6 +64,10 @@ __noinline int tc_xlat(struct __sk_buff *skb)
 					    BPF_F_RECOMPUTE_CSUM));
 }
 
+/*
+ * Replaces an ICMP error with its translation into the other IP version, which is in xlat_scratch(). With new_macs the
+ * frame also gets the MAC addresses stored there. Returns 0 on failure.
+ */
 int ctx_replace_with_xlat_error(struct __sk_buff *skb, __u32 new_macs)
 {
 	struct xlat *xlat = xlat_scratch();
@@ -61,13 +89,20 @@ int ctx_replace_with_xlat_error(struct __sk_buff *skb, __u32 new_macs)
 					    BPF_F_RECOMPUTE_CSUM));
 }
 
+/* Counts and traces a request with this verdict, and drops it. */
 static __always_inline int tc_fnat_drop(struct fnat_request *fnat, __u32 verdict)
 {
 	fnat_finish_request(fnat, verdict);
 	return TC_ACT_SHOT;
 }
 
-/* The request gets its source, and leaves. */
+/*
+ * The body of PROGRAM_FNAT_REQUEST. Finds or allocates the connection's local address and port, adjusts the TCP
+ * sequence numbers, rewrites the source and sends the request. Returns the tc action.
+ *
+ * Two cases continue in another program: PROGRAM_SYNPROXY_CONNECT if the server has not yet accepted the SYN proxy's
+ * SYN, and PROGRAM_CLIENT_ADDR if the packet must carry the client's address.
+ */
 static __always_inline int tc_fnat_request(struct __sk_buff *skb, __u32 family)
 {
 	struct fnat_request *fnat = fnat_request_scratch();
@@ -108,7 +143,7 @@ static __always_inline int tc_fnat_request(struct __sk_buff *skb, __u32 family)
 	pkt.ctx = skb;
 	pkt.data = (void *)(long)skb->data;
 	pkt.data_end = (void *)(long)skb->data_end;
-	OPTIMIZER_HIDE_VAR(pkt.data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(pkt.data); /* Keeps clang from spilling only 32 bits of a pointer to the stack. */
 	OPTIMIZER_HIDE_VAR(pkt.data_end);
 	pkt.family = family;
 	pkt.frame_bytes = skb->len;
@@ -138,7 +173,10 @@ int sluice_tc_source6(struct __sk_buff *skb)
 	return tc_fnat_request(skb, FAMILY_IPV6);
 }
 
-/* The reply as the server sent it: ICMP errors quote it so. */
+/*
+ * Restores the destination and the TCP sequence numbers of a reply that cannot be forwarded. An ICMP error must quote
+ * the packet as the server sent it.
+ */
 static __always_inline void tc_fnat_undo_reply(struct packet *pkt, struct local_port *lport)
 {
 	struct address *local = TABLE_AT(local_addresses, lport->addr_idx);
@@ -152,7 +190,10 @@ static __always_inline void tc_fnat_undo_reply(struct packet *pkt, struct local_
 	tc_update_tcp_csum(pkt->ctx, pkt_l4_offset(), fnat_adjust_reply_tcp(pkt->ctx, lport, true));
 }
 
-/* A reply to a client of the other family, or why it cannot be sent. */
+/*
+ * Translates a reply to the IP version of its client, and sends it. Returns VERDICT_REPLY and sets *action, or returns
+ * the verdict that says why the reply cannot be sent.
+ */
 static __always_inline __u32 tc_fnat_xlat_reply(struct __sk_buff *skb, struct packet *pkt,
 						struct local_port *lport, int *action)
 {
@@ -179,7 +220,15 @@ static __always_inline __u32 tc_fnat_xlat_reply(struct __sk_buff *skb, struct pa
 	return VERDICT_REPLY;
 }
 
-/* Whatever was for nobody else: a server's reply to a local port, or the stack's. */
+/*
+ * The body of PROGRAM_FNAT_REPLY, which gets every packet that matched no service while full NAT is in use. If the
+ * packet is a server's reply to an allocated local port, it is rewritten to go from the VIP to the client, and sent.
+ * Other packets normally pass to the kernel. Returns the tc action.
+ *
+ * Three cases continue in another program: a later fragment returns to the slow path once it has its client's address,
+ * a server's response to the SYN proxy goes to PROGRAM_SYNPROXY_SYNACK, and a packet that redispatch withholds goes to
+ * PROGRAM_SYN_REPLAY.
+ */
 static __always_inline int tc_fnat_reply(struct __sk_buff *skb, __u32 family)
 {
 	struct nat_lookup *nat = nat_lookup_scratch();
@@ -191,7 +240,7 @@ static __always_inline int tc_fnat_reply(struct __sk_buff *skb, __u32 family)
 	pkt.ctx = skb;
 	pkt.data = (void *)(long)skb->data;
 	pkt.data_end = (void *)(long)skb->data_end;
-	OPTIMIZER_HIDE_VAR(pkt.data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(pkt.data); /* Keeps clang from spilling only 32 bits of a pointer to the stack. */
 	OPTIMIZER_HIDE_VAR(pkt.data_end);
 	pkt.family = family;
 	pkt.ingress = skb->ifindex;

@@ -1,7 +1,17 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * Fragments of IPv4 packets without DF, and of packets that full NAT has made too long: by a header of IPv6
- * (RFC 7915, 4.1), or by the client's address. The director is their source, so it may fragment IPv6, too (RFC 8200, 4.5).
+ * tc_fragments: the last step in sending a packet that may exceed the MTU. It completes the checksum, adds a pending
+ * tunnel header, and sends the packet whole or as IP fragments. It runs at the end of the slow path, and only at tc,
+ * because only tc can clone a packet. XDP hands such packets to tc (include/xdp_to_tc.h).
+ *
+ * Two kinds of packets are fragmented:
+ *
+ * - IPv4 packets without the DF bit that exceed the MTU of the next hop.
+ * - Packets that full NAT has made too long, by translating them to IPv6 (RFC 7915, 4.1) or by adding the client's
+ *   address. After full NAT the director is the packet's source, so it may fragment IPv6, too (RFC 8200, 4.5).
+ *
+ * tc_gso.h calls tc_send_packet() for each packet of a frame. datapath/packet/fragment_send.h builds the IPv4
+ * fragments.
  */
 #ifndef SLUICE_TC_FRAGMENTS_H
 #define SLUICE_TC_FRAGMENTS_H
@@ -9,15 +19,28 @@
 #include "../datapath/packet/fragment_send.h"
 #include "tc_write.h"
 
+/* The headers of an IPv6 fragment: the IPv6 header, followed by the Fragment header (RFC 8200, 4.5). */
 struct fragment6_headers {
+	/* The IPv6 header. */
 	struct ipv6hdr ip;
+	/* The protocol of the payload. */
 	__u8 next;
+	/* Always 0. */
 	__u8 reserved;
+	/*
+	 * The fragment's offset in bytes, a multiple of 8, with the "more fragments" flag in bit 0. In network byte
+	 * order.
+	 */
 	__u16 offset;
+	/* The identification, which all fragments of a packet share. */
 	__u32 id;
 };
 
-/* As frag_send4(), for IPv6. A packet with extension headers leaves whole. */
+/*
+ * Sends an IPv6 packet through the device ifindex, in fragments of at most `mtu` bytes, as frag_send4() does for IPv4.
+ * The payload is saved in a per-CPU buffer, and the skb is rewritten into one fragment after the other. All but the
+ * last are sent as clones. Returns the tc action for the last one. A packet with extension headers is sent whole.
+ */
 __noinline int frag_send6(struct __sk_buff *skb, __u32 mtu, __u32 ifindex)
 {
 	__u32 zero = 0, done = 0, frag_payload_len = (mtu - sizeof(struct fragment6_headers)) & ~7U;
@@ -56,7 +79,10 @@ __noinline int frag_send6(struct __sk_buff *skb, __u32 mtu, __u32 ifindex)
 	return TC_ACT_SHOT;
 }
 
-/* Sends a packet of either family in fragments. Its checksum is complete. */
+/*
+ * Sends an IPv4 or IPv6 packet in fragments of at most `mtu` bytes. Its TCP or UDP checksum must be complete. Returns
+ * the tc action.
+ */
 static __always_inline int tc_send_fragments(struct __sk_buff *skb, __u32 mtu, __u32 ifindex)
 {
 	__u8 version = 0;
@@ -65,16 +91,33 @@ static __always_inline int tc_send_fragments(struct __sk_buff *skb, __u32 mtu, _
 	return version >> 4 == 6 ? frag_send6(skb, mtu, ifindex) : frag_send4(skb, mtu, ifindex);
 }
 
-/* How the packets of a finished frame leave. */
+/*
+ * Describes how to send the packets of a frame that has been rewritten. The caller fills in all but the last two
+ * fields.
+ */
 struct tx_params {
+	/* The egress device. */
 	__u32 ifindex;
-	__u32 resolve_idx;   /* the server whose next hop is to be resolved; 0: the frame has its MAC */
-	__u32 mtu;    /* longer ones leave in fragments; 0: none does */
-	__u32 tunnel_idx; /* the server whose header they have yet to get, which the MTU leaves room for; 0: none */
+	/*
+	 * The index of the real server whose next hop the kernel must resolve, or 0 if the frame already has its MAC
+	 * addresses.
+	 */
+	__u32 resolve_idx;
+	/* Longer IP packets are fragmented. In bytes; 0 means no limit. */
+	__u32 mtu;
+	/*
+	 * The index of the real server whose tunnel header each packet still needs, or 0. `mtu` leaves room for that
+	 * header.
+	 */
+	__u32 tunnel_idx;
+	/* The offset of the TCP or UDP header in the frame, in bytes. */
 	__u32 l4;
+	/* The transport protocol, such as IPPROTO_TCP. */
 	__u32 protocol;
-	__u32 bytes;   /* out: of the last packet's frame */
-	__u32 encap_len; /* out: and of the tunnel's header that it has got in addition */
+	/* Set by tc_finish_packet(): the frame length of the most recent packet without its tunnel header, in bytes. */
+	__u32 bytes;
+	/* Set by tc_send_finished(): the length of the tunnel header that was added to that packet, in bytes. */
+	__u32 encap_len;
 };
 
 static __always_inline __u32 tc_tx_csum_offset(struct tx_params *tx)
@@ -87,7 +130,10 @@ static __always_inline bool tc_tx_fits_mtu(struct tx_params *tx, __u32 frame_byt
 	return !tx->mtu || frame_bytes - sizeof(struct ethhdr) <= tx->mtu;
 }
 
-/* Completes the checksum where the device cannot: over several fragments, or behind our header. 0: that failed. */
+/*
+ * Computes an offloaded checksum in software if the device could not do so, because the packet will be fragmented or
+ * get a tunnel header. Returns 0 on failure.
+ */
 __noinline int tc_finish_packet(struct __sk_buff *skb, struct tx_params *tx)
 {
 	if (!tx)
@@ -99,6 +145,10 @@ __noinline int tc_finish_packet(struct __sk_buff *skb, struct tx_params *tx)
 	       tc_complete_checksum(skb, tx->l4, tc_tx_csum_offset(tx));
 }
 
+/*
+ * Sends a packet that has its checksum and tunnel header: by the kernel's neighbor resolution, whole, or in fragments.
+ * Returns the tc action.
+ */
 __noinline int tc_send_finished(struct __sk_buff *skb, struct tx_params *tx)
 {
 	if (!tx)
@@ -111,7 +161,10 @@ __noinline int tc_send_finished(struct __sk_buff *skb, struct tx_params *tx)
 		       : tc_send_fragments(skb, tx->mtu + tx->encap_len, tx->ifindex);
 }
 
-/* Sends one packet: whole, or in fragments. Three calls, as the stack has no room for a function above tc_encap(). */
+/*
+ * Sends one packet, whole or in fragments, and returns the tc action. The three steps are separate calls from inlined
+ * code, because the BPF stack has no room for another function's frame above tc_encap().
+ */
 static __always_inline int tc_send_packet(struct __sk_buff *skb, struct tx_params *tx)
 {
 	if (!tc_finish_packet(skb, tx) || (tx->tunnel_idx && !tc_encap(skb, tx->tunnel_idx, 1)))

@@ -1,8 +1,21 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * A burst is a frame that the device is to divide (UDP_SEGMENT, TSO, GRO). Where its packets have to be fragmented,
- * or each needs a PROXY header or TOA, it is divided here: its data are saved, and the frame becomes one packet after
- * the other.
+ * tc_gso: segments GSO frames in software, at the end of the slow path at the tc hook.
+ *
+ * At tc, one frame may hold the payload of many TCP segments or UDP datagrams behind a single set of headers (GRO, TSO,
+ * UDP_SEGMENT). Normally the frame is forwarded as it is, and the egress device segments it. That does not work if the
+ * resulting packets must be fragmented, or if each needs its own PROXY protocol header or TOA option. An example is a
+ * frame of ten 1500-byte packets without DF for a next hop with an MTU of 1400.
+ *
+ * A BPF program cannot allocate packets, so the frame is reused:
+ *
+ * 1. tc_gso_save() copies the payload into per-CPU buffers.
+ * 2. tc_gso_send() saves the headers as a template.
+ * 3. For each packet, tc_gso_build_segment() rewrites the frame from the template and the next piece of the payload,
+ *    and tc_send_packet() (tc_fragments.h) fragments it if necessary. All packets but the last are sent as clones.
+ *
+ * The entry points are tc_send_oversized() for the slow path, and tc_fnat_send() for full NAT. Both also accept
+ * ordinary frames. tc_client_addr.h calls the first two steps itself.
  */
 #ifndef SLUICE_TC_GSO_H
 #define SLUICE_TC_GSO_H
@@ -10,38 +23,55 @@
 #include "../datapath/client_addr/client_addr.h"
 #include "tc_fragments.h"
 
-/* The data of one packet: those of a jumbo frame. */
+/* The maximum payload of one packet, in bytes: that of a jumbo frame. */
 #define MAX_GSO_SEGMENT_BYTES 9216
 
 /*
- * A value of a per-CPU map is smaller than a burst. So part n has the bytes from n * GSO_PART_BYTES on, and reaches into
- * the next part as far as a packet can.
+ * A value of a per-CPU map is too small for a whole GSO frame, so the payload is saved in GSO_PARTS overlapping parts.
+ * Part n starts at byte n * GSO_PART_BYTES and extends MAX_GSO_SEGMENT_BYTES into the next part. Each packet can
+ * therefore be copied from a single part.
  */
 #define GSO_PART_BYTES 16384
 #define GSO_PARTS 4
 
-/* UDP_MAX_SEGMENTS. A client of TCP sends what is beyond it again. */
+/*
+ * The maximum number of packets sent for one frame, which is the kernel's UDP_MAX_SEGMENTS. Further TCP segments are
+ * dropped, and the sender retransmits them.
+ */
 #define MAX_GSO_SEGMENTS 128
 
 struct gso_payload {
+	/* One part of the saved payload. */
 	__u8 bytes[GSO_PART_BYTES + MAX_GSO_SEGMENT_BYTES];
 };
 
-/* part -> a processor has one frame at a time. */
+/* The saved payload, by part number. One copy per CPU is enough, because a CPU processes one frame at a time. */
 PERCPU_MAP(moved, struct gso_payload, GSO_PARTS);
 
+/* The per-CPU state of the frame that is being segmented. */
 struct gso_state {
-	__u8 headers[512]; /* what all its packets begin with, the client's address included */
-	__u32 header_len;	   /* so many bytes */
-	__u32 gso_size;	   /* of each packet's data but the last one's */
-	__u32 payload_len;	   /* of all data */
-	__u32 template_payload_len;	   /* of them by the length in `headers` */
+	/* The template with which every packet begins: all headers, including a client address header. */
+	__u8 headers[512];
+	/* The length of `headers`, in bytes. */
+	__u32 header_len;
+	/* The payload of each packet except the last, in bytes. */
+	__u32 gso_size;
+	/* The length of the whole saved payload, in bytes. */
+	__u32 payload_len;
+	/* The payload length that the IP header in `headers` stands for, in bytes. */
+	__u32 template_payload_len;
+	/* 1 if the original frame had the FIN flag, which only the last segment keeps. */
 	__u32 fin;
-	struct tx_params tx; /* of tc_send_oversized(), whose callers have no stack left */
-	__u8 move_buffer[MAX_GSO_SEGMENT_BYTES]; /* what makes room for the address: apart from `moved`, which has the data by then */
+	/* The parameters for tc_send_oversized(), whose callers have no stack space left for them. */
+	struct tx_params tx;
+	/*
+	 * The buffer through which tc_move_payload() makes room for a client address header. It is separate from
+	 * `moved`, which already holds the saved payload by then.
+	 */
+	__u8 move_buffer[MAX_GSO_SEGMENT_BYTES];
 };
 
-/* 0 -> likewise. */
+/* Holds the struct gso_state of each CPU, at index 0. */
 PERCPU_MAP(bursts, struct gso_state, 1);
 
 static __always_inline struct gso_state *gso_scratch(void)
@@ -51,7 +81,10 @@ static __always_inline struct gso_state *gso_scratch(void)
 	return bpf_map_lookup_elem(&bursts, &zero);
 }
 
-/* Saves the data of a burst; 0: it could not be. */
+/*
+ * Copies the payload of a TCP or UDP GSO frame into `moved`, and records its lengths in the struct gso_state. Returns 0
+ * for another protocol, for packets larger than MAX_GSO_SEGMENT_BYTES, or if the copy fails.
+ */
 __noinline int tc_gso_save(struct __sk_buff *skb, struct tx_params *tx)
 {
 	struct gso_state *gso = gso_scratch();
@@ -84,7 +117,11 @@ __noinline int tc_gso_save(struct __sk_buff *skb, struct tx_params *tx)
 	return gso->gso_size <= MAX_GSO_SEGMENT_BYTES;
 }
 
-/* Writes lengths and numbers of the packet with these data, and the sum of its pseudo header. 0: it is cut off. */
+/*
+ * Adapts the template headers to the packet that carries `bytes` bytes of the payload, starting at the offset `done`.
+ * Sets the lengths, the IPv4 ID, the TCP sequence number and the TCP flags. Leaves the sum of the pseudo header in the
+ * checksum field, as checksum offload expects. Returns 0 if the frame is truncated.
+ */
 __noinline int tc_gso_patch_headers(struct __sk_buff *skb, struct tx_params *tx, __u32 done,
 				    __u32 bytes)
 {
@@ -95,7 +132,7 @@ __noinline int tc_gso_patch_headers(struct __sk_buff *skb, struct tx_params *tx,
 	struct iphdr *ip;
 	__u16 length, sum, id;
 
-	OPTIMIZER_HIDE_VAR(data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(data); /* Keeps clang from spilling only 32 bits of a pointer to the stack. */
 	OPTIMIZER_HIDE_VAR(end);
 	if (!tx || !gso)
 		return 0;
@@ -120,7 +157,9 @@ __noinline int tc_gso_patch_headers(struct __sk_buff *skb, struct tx_params *tx,
 	if ((void *)(tcp + 1) > end)
 		return 0;
 	tcp_add_to_field(&tcp->seq, done, 0);
-	/* As tcp_gso_segment(). */
+	/*
+	 * As in the kernel's tcp_gso_segment(), only the first segment keeps CWR, and only the last keeps PSH and FIN.
+	 */
 	tcp->cwr &= !done;
 	tcp->psh &= done + bytes == gso->payload_len;
 	tcp->fin = gso->fin && done + bytes == gso->payload_len;
@@ -128,7 +167,10 @@ __noinline int tc_gso_patch_headers(struct __sk_buff *skb, struct tx_params *tx,
 	return 1;
 }
 
-/* Turns the frame into the packet whose data begin at `done`; 0: it could not be. */
+/*
+ * Rewrites the frame into the packet whose payload starts at the offset `done` of the saved payload. Computes its
+ * checksum unless the device will. Returns 0 on failure.
+ */
 __noinline int tc_gso_build_segment(struct __sk_buff *skb, struct tx_params *tx, __u32 done)
 {
 	struct gso_state *gso = gso_scratch();
@@ -145,7 +187,10 @@ __noinline int tc_gso_build_segment(struct __sk_buff *skb, struct tx_params *tx,
 	if (!header_len || !bytes ||
 	    bpf_skb_change_tail(skb, tx->encap_len + header_len + bytes, 0))
 		return 0;
-	/* The last packet's tunnel header has to go: the kernel doubles the buffer whenever it needs room in front. */
+	/*
+	 * Remove the previous packet's tunnel header, so that the next one can reuse its space. The kernel doubles the
+	 * buffer whenever it needs more headroom.
+	 */
 	if (tx->encap_len && bpf_skb_adjust_room(skb, -(int)tx->encap_len, BPF_ADJ_ROOM_MAC, 0))
 		return 0;
 	if (bpf_skb_store_bytes(skb, 0, gso->headers, header_len, 0) ||
@@ -156,7 +201,10 @@ __noinline int tc_gso_build_segment(struct __sk_buff *skb, struct tx_params *tx,
 	return tc_is_offloaded(skb) || tc_complete_checksum(skb, tx->l4, tc_tx_csum_offset(tx));
 }
 
-/* Sends the saved data, each packet behind the first `headers` bytes that the frame has now. */
+/*
+ * Sends the payload that tc_gso_save() has saved, packet by packet. The first `headers` bytes of the current frame are
+ * the template for each packet. Returns the tc action for the last packet.
+ */
 static __always_inline int tc_gso_send(struct __sk_buff *skb, struct tx_params *tx, __u32 headers)
 {
 	struct gso_state *gso = gso_scratch();
@@ -173,7 +221,10 @@ static __always_inline int tc_gso_send(struct __sk_buff *skb, struct tx_params *
 			tc_gso_build_segment(skb, tx, done) ? tc_send_packet(skb, tx) : TC_ACT_SHOT;
 
 		done += gso->gso_size;
-		/* A copy cannot wait for a next hop that is not resolved yet. */
+		/*
+		 * A clone cannot wait for neighbor resolution, so only the first packet is sent if the next hop is
+		 * unresolved.
+		 */
 		if (action != TC_ACT_REDIRECT || done >= gso->payload_len || tx->resolve_idx)
 			return action;
 		bpf_clone_redirect(skb, tx->ifindex, 0);
@@ -181,7 +232,10 @@ static __always_inline int tc_gso_send(struct __sk_buff *skb, struct tx_params *
 	return TC_ACT_SHOT;
 }
 
-/* Sends a frame that exceeds the MTU as ip_finish_output_gso() does: divided first, then in fragments. */
+/*
+ * Sends a frame that exceeds the MTU, as the kernel's ip_finish_output_gso() does: a GSO frame is segmented first, and
+ * then each packet is fragmented. Returns the tc action.
+ */
 static __always_inline int tc_send_frame(struct __sk_buff *skb, struct tx_params *tx)
 {
 	struct gso_state *gso = gso_scratch();
@@ -191,7 +245,10 @@ static __always_inline int tc_send_frame(struct __sk_buff *skb, struct tx_params
 	return gso && tc_gso_save(skb, tx) ? tc_gso_send(skb, tx, gso->header_len) : TC_ACT_SHOT;
 }
 
-/* The same for IPv4, whose header says the rest. */
+/*
+ * Calls tc_send_frame() for an IPv4 frame, and takes the protocol and its offset from the IP header. The arguments are
+ * those of struct tx_params.
+ */
 __noinline int tc_send_oversized(struct __sk_buff *skb, __u32 mtu, __u32 ifindex, __u32 tunnel_idx)
 {
 	struct gso_state *gso = gso_scratch();
@@ -218,7 +275,10 @@ static __always_inline struct tx_params tc_fnat_tx_params(struct fnat_request *f
 				   .protocol = fnat->protocol };
 }
 
-/* Sends a finished request of full NAT to its server: whole, or in fragments of at most `mtu` bytes. */
+/*
+ * Sends a rewritten full NAT request to its server: whole if `mtu` is 0, and otherwise in fragments of at most `mtu`
+ * bytes. Returns the tc action.
+ */
 __noinline int tc_fnat_send(struct __sk_buff *skb, struct fnat_request *fnat, __u32 mtu)
 {
 	struct tx_params tx;

@@ -1,7 +1,15 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * Decides whether a frame is processed at this device's tc hook. The kernel runs the hook again for each device
- * that it hands the frame up to, and XDP may have run before; the plane must process the frame only once.
+ * tc_ingress: makes sure that the data plane processes each frame only once. The tc entry programs (sluice_tc.bpf.c)
+ * use these helpers before and after the fast path.
+ *
+ * A frame can reach the data plane more than once in two ways:
+ *
+ * - The kernel runs the tc hook again for each device to which it hands the frame, for example for eth0 and then for
+ *   the VLAN device eth0.10. A tagged frame is therefore left to its VLAN device. The exception is a priority tag (VLAN
+ *   ID 0), which the kernel removes without running the hook again.
+ * - On a device with XDP, the tc program also sees the frames that the XDP program has already examined and passed to
+ *   the kernel. It must ignore them, but take over if the driver stops running the XDP program.
  */
 #ifndef SLUICE_TC_INGRESS_H
 #define SLUICE_TC_INGRESS_H
@@ -9,7 +17,7 @@
 #define VLAN_ID_MASK 0xfff
 #define MAX_PRIORITY_TAGS 2
 
-/* The frame's device if it has this flag, else 0. */
+/* Returns the entry of the frame's device if that has the given DEVICE_ flag, and NULL otherwise. */
 static __always_inline struct device *tc_device_with_flag(struct __sk_buff *skb, __u32 flag)
 {
 	__u32 ifindex = CTX_FIELD(skb, ifindex);
@@ -19,8 +27,9 @@ static __always_inline struct device *tc_device_with_flag(struct __sk_buff *skb,
 }
 
 /*
- * Removes tags with VLAN ID 0, as Linux does after this hook without running it again. 0: a tag remains, so the
- * frame belongs to a VLAN device or to nobody.
+ * Removes priority tags (VLAN ID 0), as Linux does after this hook without running the hook again. Returns true if the
+ * frame is now untagged. Returns false if a tag remains, which means that the frame belongs to a VLAN device or to no
+ * device.
  */
 static __always_inline bool tc_pop_priority_tags(struct __sk_buff *skb)
 {
@@ -35,6 +44,7 @@ static __always_inline bool tc_pop_priority_tags(struct __sk_buff *skb)
 	return false;
 }
 
+/* Returns the jiffies since the device's XDP program last may have passed a frame to the kernel. */
 static __always_inline __u32 tc_jiffies_since_xdp(struct device *device)
 {
 	__u32 passed = READ_ONCE(device->xdp_passed_at);
@@ -43,9 +53,12 @@ static __always_inline __u32 tc_jiffies_since_xdp(struct device *device)
 }
 
 /*
- * Has XDP passed this frame on? Not every driver keeps XDP's metadata, so the time has to tell. The fast path
- * forwards without asking: XDP passes no such packet, and so established connections go on at once when a driver
- * drops the program.
+ * Returns whether the XDP program has already examined this frame. Not every driver preserves XDP metadata, so the
+ * frame cannot be marked. Instead, a frame counts as examined if XDP has passed any frame of this device in the current
+ * or the previous jiffy.
+ *
+ * The fast path forwards without this check, because XDP never passes a packet that the fast path can forward.
+ * Established connections therefore continue at once when a driver loses the XDP program.
  */
 static __always_inline bool tc_was_passed_by_xdp(struct __sk_buff *skb)
 {
@@ -54,7 +67,10 @@ static __always_inline bool tc_was_passed_by_xdp(struct __sk_buff *skb)
 	return device && tc_jiffies_since_xdp(device) <= 1;
 }
 
-/* Tells Java that the driver no longer runs the XDP program, which the kernel still lists. */
+/*
+ * Sets device->xdp_missed if a frame reaches tc although XDP has passed none for a second. The daemon learns from this
+ * that the driver no longer runs the XDP program, even though the kernel still lists it as attached.
+ */
 static __always_inline void tc_report_missed_xdp(struct __sk_buff *skb)
 {
 	struct device *device = tc_device_with_flag(skb, DEVICE_XDP);

@@ -1,15 +1,23 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * tc_local: packets that do not come as frames from a network card: by devices without Ethernet (tun,
- * WireGuard, ppp), from programs on this machine to a service, and from NAT servers on this machine.
+ * tc_local: helpers for packets that do not arrive as Ethernet frames from a network card. Small tc programs at the end
+ * of sluice_tc.bpf.c catch three kinds of them:
  *
- * in:       a packet at such a place
+ * - sluice_bare() gets the packets that arrive on a device without Ethernet headers (tun, WireGuard, ppp).
+ * - sluice_own(), on the loopback, gets the packets between a process on this host and a NAT service.
+ * - sluice_out() and sluice_bare_out(), at a device's egress, get the replies of NAT servers that run on this host.
+ *
+ * Most packets at these hooks do not concern the data plane. The programs therefore first read only the addresses and
+ * ports, and tail-call the slow path if one end is a service or a NAT server.
+ *
+ * in:       a packet at one of these hooks
  * out:      whether one of its ends is a service or a NAT server
  * maps:     service_table, nat_table, services, pool, reals (read)
- * verdicts: none: such packets go to the full program, all others pass unchanged
+ * verdicts: none: such packets go to the slow path, all others pass unchanged
  *
- * The full program expects frames, so a packet without a frame header gets one first. The kernel
- * removes it where the packet leaves by such a device, and ignores it where the packet passes.
+ * The slow path expects Ethernet frames, so a packet without an Ethernet header gets a dummy one first. The kernel
+ * removes that header when the packet is redirected to a device without Ethernet, and ignores it when the packet is
+ * passed up the stack.
  */
 #ifndef SLUICE_TC_LOCAL_H
 #define SLUICE_TC_LOCAL_H
@@ -19,30 +27,43 @@
 #include "../datapath/service/service.h"
 #include "../datapath/packet/route.h"
 
-/* The packet's source and destination as keys of services and servers. */
+/* A packet's source and destination, as lookup keys for `service_table` and `nat_table` (see struct service_way). */
 struct endpoint_keys {
+	/* The source address, source port and protocol. */
 	__u64 from;
+	/* The destination address, destination port and protocol. */
 	__u64 to;
-	__u64 server; /* the source as a server of a firewall mark, of any port */
+	/* The source address alone. It is the key of a server of a firewall mark's service, which may use any port. */
+	__u64 server;
 };
 
+/* The beginning of an IPv4 packet without options. */
 struct ipv4_ports {
+	/* The IP header. */
 	struct iphdr ip;
+	/* The source and destination ports, in network byte order. */
 	__u16 port[2];
 };
 
-/* Addresses are read in words. */
+/* A buffer for the headers of an IPv6 packet. It is aligned because the addresses are read in 64-bit words. */
 struct ipv6_ports {
+	/* The IP header. */
 	struct ipv6hdr ip;
-	__u8 fragment[8]; /* where there is one */
+	/* The Fragment header, if the packet has one. */
+	__u8 fragment[8];
+	/* The source and destination ports, in network byte order. */
 	__u16 port[2];
 } __attribute__((aligned(8)));
 
-/* Results of tc_read_endpoints(). */
+/* A result of tc_read_endpoints(): the keys are filled in. */
 #define ENDPOINTS_FOUND 1
-#define ENDPOINTS_IN_FIRST_FRAGMENT 2 /* they are in the first fragment, which the full program remembers */
+/*
+ * A result of tc_read_endpoints(): the packet is a later fragment. Only the first fragment has the ports, and the slow
+ * path remembers where that one went.
+ */
+#define ENDPOINTS_IN_FIRST_FRAGMENT 2
 
-/* Reads them from the packet at this offset; 0: there are none, or they are hard to find. */
+/* The IPv4 part of tc_read_endpoints(). */
 static __always_inline int tc_read_endpoints4(struct __sk_buff *skb, __u32 offset,
 					      struct endpoint_keys *keys)
 {
@@ -88,7 +109,11 @@ static __always_inline int tc_read_endpoints6(struct __sk_buff *skb, __u32 offse
 	return ENDPOINTS_FOUND;
 }
 
-/* A function, so that the verifier reads it once. */
+/*
+ * Fills in `keys` from the IP packet that begins at `offset`. Returns ENDPOINTS_FOUND or ENDPOINTS_IN_FIRST_FRAGMENT.
+ * Returns 0 if the protocol is not load-balanced, or if IPv4 options or IPv6 extension headers precede the ports. It is
+ * a global function, so that the verifier checks it only once.
+ */
 __noinline int tc_read_endpoints(struct __sk_buff *skb, __u32 offset, __u32 family,
 				 struct endpoint_keys *keys)
 {
@@ -98,7 +123,7 @@ __noinline int tc_read_endpoints(struct __sk_buff *skb, __u32 offset, __u32 fami
 				     : tc_read_endpoints4(skb, offset, keys);
 }
 
-/* The packet's family; 0: it is not IP. */
+/* Returns FAMILY_IPV4 or FAMILY_IPV6, or 0 if the packet is not IP. */
 static __always_inline __u32 tc_family(struct __sk_buff *skb)
 {
 	if (skb->protocol == bpf_htons(ETH_P_IP))
@@ -106,14 +131,16 @@ static __always_inline __u32 tc_family(struct __sk_buff *skb)
 	return skb->protocol == bpf_htons(ETH_P_IPV6) ? FAMILY_IPV6 : 0;
 }
 
+/* Returns whether the packet's source address and port are those of a NAT server. */
 static __always_inline bool tc_is_nat_reply(struct endpoint_keys *keys)
 {
 	return config.nat_servers && nat_lookup_real(keys->from);
 }
 
 /*
- * Do the servers of this service use NAT? The first one decides. With direct routing and tunnels a server
- * would see its own address as the source.
+ * Returns whether the service with this index uses NAT, which is decided by its first server. Only such services work
+ * for clients on this host. With direct routing or a tunnel, the server would see an address of its own, the VIP, as
+ * the packet's source.
  */
 static __always_inline bool svc_uses_nat(__u32 index)
 {
@@ -127,7 +154,7 @@ static __always_inline bool svc_uses_nat(__u32 index)
 	return real && real->method == METHOD_NAT;
 }
 
-/* At the loopback: is it a request to such a service, or a reply of a NAT server on this machine? */
+/* Returns whether a packet on the loopback is a request to a NAT service, or a reply of a NAT server on this host. */
 static __always_inline bool tc_is_local_nat_traffic(struct endpoint_keys *keys)
 {
 	__u32 service_idx = svc_lookup(keys->to);
@@ -135,7 +162,7 @@ static __always_inline bool tc_is_local_nat_traffic(struct endpoint_keys *keys)
 	return service_idx ? svc_uses_nat(service_idx) : tc_is_nat_reply(keys);
 }
 
-/* Adds a frame header to a packet without one; 0: there is no room. */
+/* Prepends a dummy Ethernet header to a packet that has none. Returns false if there is no room for it. */
 static __always_inline bool tc_add_eth_header(struct __sk_buff *skb)
 {
 	__u16 type = skb->protocol;
@@ -145,9 +172,10 @@ static __always_inline bool tc_add_eth_header(struct __sk_buff *skb)
 }
 
 /*
- * Lets the packet go on unchanged. One that leaves by a device without Ethernet is redirected to it
- * again, which removes the frame header that we added. A function, so that clang does not choose
- * between two places in the context.
+ * Returns the tc action that lets the packet continue on its way. A packet at the egress of a device without Ethernet
+ * is redirected to that same device, because the redirect removes the dummy Ethernet header.
+ *
+ * It is a separate function, so that clang does not select between two pointers into the context.
  */
 __noinline int tc_pass_unchanged(struct __sk_buff *skb)
 {
@@ -156,7 +184,10 @@ __noinline int tc_pass_unchanged(struct __sk_buff *skb)
 	return TC_ACT_UNSPEC;
 }
 
-/* Is the frame a reply that we sent to the loopback? */
+/*
+ * Returns whether the data plane itself has redirected this reply to the loopback, in which case it must not be
+ * processed again. Such a frame has LOOPBACK_MAC_MARK in its source MAC address.
+ */
 static __always_inline bool tc_is_looped_back_reply(struct __sk_buff *skb)
 {
 	__u32 *frame = (void *)(long)skb->data;

@@ -1,15 +1,27 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * Retransmits the SYN proxy's SYN to a server, for both hooks. A client that waits for its server to speak sends
- * nothing that could become another SYN, and programs have no timer that can send. So Java runs these programs as a
- * test-run (SynRetransmitter.java), and a clone of the test-run's packet leaves by the server's device.
+ * tc_syn_resend: retransmits the SYN that the SYN proxy has sent to a server, if the server has not responded.
+ *
+ * The SYN proxy completes the handshake with the client first, and then turns each of the client's segments into a SYN
+ * to the server (synproxy_programs.h). A client that waits for its server to speak first, as in SMTP, sends no further
+ * segment that could replace a lost SYN. BPF programs have no timer that can send a packet either.
+ *
+ * Therefore the daemon keeps the timer (SynRetransmitter.java). It runs sluice_resend4() or sluice_resend6() as a test
+ * run (BPF_PROG_TEST_RUN), on a dummy frame that names the connection's local port. The program overwrites the frame
+ * with the SYN, and sends a clone of it through the server's device.
+ *
+ * These programs are not attached to any device. They are tc programs because XDP cannot clone a packet, and they serve
+ * the connections of both hooks.
  */
 #ifndef SLUICE_TC_SYN_RESEND_H
 #define SLUICE_TC_SYN_RESEND_H
 
 #include "tc_synproxy.h"
 
-/* Does the client of this port still have it, and wait? */
+/*
+ * Returns whether the connection with this key still owns the local port, was opened by the SYN proxy, and has not been
+ * closed by either side.
+ */
 __noinline int synproxy_client_is_waiting(struct local_port *lport, __u64 key)
 {
 	struct flow flow = {};
@@ -22,6 +34,7 @@ __noinline int synproxy_client_is_waiting(struct local_port *lport, __u64 key)
 	       conn_state(READ_ONCE(ref.conn->meta)) != ST_CLOSE;
 }
 
+/* Fills in the IP header of a TCP packet, except for its length and checksum. */
 static __always_inline void synproxy_packet_set_addresses(struct synproxy_packet *spkt,
 							  __u32 family, const struct address *from,
 							  const struct address *to)
@@ -43,10 +56,19 @@ static __always_inline void synproxy_packet_set_addresses(struct synproxy_packet
 	spkt->ip.daddr = to->word[0];
 }
 
-/* The packet has the port's place behind its Ethernet header. 1: a SYN was sent. */
+/*
+ * Retransmits the SYN of one connection. The four bytes after the frame's Ethernet header hold the connection's index
+ * in `local_ports`. With redispatch, the SYN may go to another server. Returns true if a SYN was sent, and false
+ * otherwise.
+ *
+ * No lock protects the port, so its key is checked again just before the SYN is sent.
+ */
 static __always_inline bool tc_synproxy_resend_syn(struct __sk_buff *skb, __u32 family)
 {
-	/* On the stack: a packet may come in between and use a processor's own space. */
+	/*
+	 * This lives on the stack, because a received packet may interrupt a test run and overwrite the per-CPU scratch
+	 * memory.
+	 */
 	struct synproxy_packet spkt __attribute__((aligned(8)));
 	struct synproxy_port *proxy;
 	struct local_port *lport;

@@ -1,7 +1,20 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * Sends records (docs/development/records.md). A program cannot make a packet, only clone one. So a marked clone goes to
- * the loopback, at whose egress sluice_record runs at once, on the same processor, and turns it into the record.
+ * tc_sync_record: builds and sends sync records. A sync record is a signed UDP datagram that reports one new TCP
+ * connection to a peer director, so that the connection survives a failover before the daemon's next scan of the table
+ * (docs/development/records.md).
+ *
+ * The slow path sends the record just before it forwards the SYN or, with NAT, the SYN-ACK. A BPF program cannot create
+ * a packet, but a tc program can clone one:
+ *
+ * 1. datapath/sync/sync_record.h decides that a record is needed, and leaves the connection's key in the per-CPU
+ *    sync_pending_scratch().
+ * 2. tc_send_records() marks the segment in skb->cb, and sends one clone per recipient to the loopback device.
+ * 3. sluice_record() is attached to the loopback's egress, and runs at once on the same CPU. It recognizes the mark,
+ *    overwrites the clone with the record, and has the kernel route it to the peer.
+ *
+ * XDP cannot clone, so it hands such a segment to tc first (include/xdp_to_tc.h). include/record_types.h has the wire
+ * format.
  */
 #ifndef SLUICE_TC_SYNC_RECORD_H
 #define SLUICE_TC_SYNC_RECORD_H
@@ -11,12 +24,22 @@
 #include "../datapath/client_addr/client_addr_state.h"
 #include "../datapath/sync/sync_record.h"
 
-/* Words of skb->cb; the first is ctx_is_egress()'s. */
-#define CB_SEED 1 /* and the next one */
+/*
+ * The indexes in skb->cb that tc_send_records() sets for sluice_record(). Index 0 belongs to ctx_is_egress().
+ *
+ * CB_SEED and the following word hold config.seed, which marks the clone as the data plane's own.
+ */
+#define CB_SEED 1
+/* The index into sync_state.recipient. */
 #define CB_RECIPIENT 3
+/* An enum record_kind. */
 #define CB_KIND 4
 
-/* One clone for each recipient. It voids packet pointers, and what bpf_redirect() has noted. */
+/*
+ * Sends a record of this kind to every recipient, by cloning the packet to the loopback. Always returns 0. The call
+ * invalidates packet pointers and overwrites the target that bpf_redirect() has stored, so the caller must redirect
+ * afterward.
+ */
 __noinline int tc_send_records(struct __sk_buff *skb, __u32 kind)
 {
 	struct sync_state *sync = sync_state_get();
@@ -36,13 +59,21 @@ __noinline int tc_send_records(struct __sk_buff *skb, __u32 kind)
 	return 0;
 }
 
-/* Before the segment of parsed_headers_scratch() is sent on; as in sync_prepare_record_for_packet(). */
+/*
+ * Sends a sync record if the segment in parsed_headers_scratch() needs one. It must be called before the segment is
+ * redirected. server_accepted is 1 for a server's packet, of which only a SYN-ACK gets a record, and 0 for a client's
+ * packet, of which only a SYN does.
+ */
 static __always_inline void tc_record_if_needed(struct __sk_buff *skb, bool server_accepted)
 {
 	if (sync_records_enabled() && sync_prepare_record_for_packet(server_accepted))
 		tc_send_records(skb, RECORD_CONNECTION);
 }
 
+/*
+ * Adds the full NAT state of the connection to the record: its local address and port, its TCP offsets, and the state
+ * of the client address header and the SYN proxy. Adds nothing if the connection does not own a local port.
+ */
 static __always_inline void record_fill_lport(struct record *to, struct conn_ref *ref,
 					      struct flow *flow, __u32 real_idx, __u16 server_port)
 {
@@ -73,7 +104,10 @@ static __always_inline void record_fill_lport(struct record *to, struct conn_ref
 	}
 }
 
-/* Fills in the connection that is due; 0: it is gone, or a SYN has come for an established one. */
+/*
+ * Fills in the record from the entry of the connection in sync_pending_scratch(). Returns 0 if no record should be
+ * sent, because the entry is gone, or because the segment is a SYN for an entry that is not half open.
+ */
 __noinline int record_fill_pending(struct record *to)
 {
 	struct pending_record_state *state = sync_pending_scratch();
@@ -106,7 +140,10 @@ __noinline int record_fill_pending(struct record *to)
 		to->client.word[0] = (__u32)flow.key;
 	to->client_port = flow.key >> 32;
 	to->mark = service->mark;
-	/* Where a client of a mark or of all ports has connected to, only the reply says. */
+	/*
+	 * A firewall mark's service has no address or port of its own. The one to which the client has connected is
+	 * known only from the lookup for the server's reply.
+	 */
 	to->vip = state->pending.server_accepted && service->mark ? state->pending.vip.address
 								  : service->address;
 	to->vip_port = state->pending.server_accepted && service->mark ? state->pending.vip.port
@@ -121,19 +158,27 @@ __noinline int record_fill_pending(struct record *to)
 	return 1;
 }
 
-/* The IP header ends where the other family's does. */
+/*
+ * The datagram that replaces the clone. The IPv4 header is padded in front, so that the UDP header has the same offset
+ * for both families.
+ */
 struct record_packet {
 	union {
+		/* The IP header for an IPv6 recipient. */
 		struct ipv6hdr ip6;
 		struct {
 			__u32 padding[5];
+			/* The IP header for an IPv4 recipient. */
 			struct iphdr ip;
 		};
 	};
+	/* The UDP header. */
 	struct udphdr udp;
 	union {
+		/* The payload in its full form. */
 		struct record record;
-		struct short_record shortened; /* followed by zeros */
+		/* The payload in its short form. The rest of the union is then zero. */
+		struct short_record shortened;
 	};
 } __attribute__((aligned(8)));
 
@@ -142,7 +187,10 @@ static __always_inline bool addr_fits_ipv4(const struct address *a)
 	return !(a->word[1] | a->word[2] | a->word[3]);
 }
 
-/* Replaces the signed record with its short form, if the recipient reads that and no field is lost. 1: it has. */
+/*
+ * Replaces a signed record with a struct short_record, if the recipient understands that form and no information is
+ * lost. Returns 1 if it has done so.
+ */
 __noinline int record_shorten(struct record_packet *rpkt)
 {
 	struct short_record shortened;
@@ -176,8 +224,12 @@ __noinline int record_shorten(struct record_packet *rpkt)
 }
 
 /*
- * The clone of a segment may have left its checksum to the device, which then overwrites the place of TCP's. With the
- * pseudo header's sum there and a valid checksum of UDP, it writes the same value again.
+ * Writes the IP and UDP headers and their checksums, for a payload of record_bytes bytes. Always returns 0.
+ *
+ * The clone may have inherited checksum offload from the TCP segment. The device then writes a checksum at the offset
+ * of TCP's checksum field, which in this datagram is record.offloaded. That field is therefore set to the sum of the
+ * pseudo header. Because the UDP checksum is valid, the device computes the same value again, and the datagram stays
+ * intact.
  */
 __noinline int record_write_headers(struct record_packet *rpkt, struct sync_recipient *to,
 				    __u32 record_bytes)
@@ -218,7 +270,7 @@ __noinline int record_write_headers(struct record_packet *rpkt, struct sync_reci
 	return 0;
 }
 
-/* Puts the packet in the clone's place; 0: there is no room. */
+/* Overwrites the clone with an Ethernet header and the datagram in rpkt. Returns false on failure. */
 static __always_inline bool record_replace_packet(struct __sk_buff *skb, struct record_packet *rpkt,
 						  __u32 family, __u32 record_bytes)
 {
@@ -235,15 +287,24 @@ static __always_inline bool record_replace_packet(struct __sk_buff *skb, struct 
 				    BPF_F_RECOMPUTE_CSUM | BPF_F_INVALIDATE_HASH);
 }
 
+/* The sequence counter of one CPU for one recipient. */
 struct record_count {
+	/* The channel to which the count belongs. A new channel restarts the count. */
 	__u64 channel;
+	/* The number of records sent on that channel. */
 	__u32 sent;
 };
 
-/* The recipient's place -> how many records this processor has sent it. New programs count from the beginning. */
+/*
+ * Maps a recipient's index to the number of records that this CPU has sent to it. Newly loaded programs start again at
+ * 0.
+ */
 PERCPU_MAP(record_counts, struct record_count, MAX_RECIPIENTS);
 
-/* Lets the recipient notice lost records. Each processor counts for itself, so its records leave in their order. */
+/*
+ * Gives the record a sequence number, so that the recipient can detect lost records. Each CPU has its own sequence, so
+ * the records of one sequence leave in order. Always returns 0.
+ */
 __noinline int record_set_sequence(struct record *record, struct sync_recipient *to,
 				   __u32 recipient_idx)
 {
@@ -258,6 +319,7 @@ __noinline int record_set_sequence(struct record *record, struct sync_recipient 
 	return 0;
 }
 
+/* Sets the record's channel and timestamp, and signs the record with the recipient's key. Always returns 0. */
 __noinline int record_sign(struct record *record, struct sync_recipient *to)
 {
 	if (!record || !to)
@@ -268,7 +330,11 @@ __noinline int record_sign(struct record *record, struct sync_recipient *to)
 	return 0;
 }
 
-/* At the loopback's egress. The kernel routes the record and resolves its next hop, so that needs no daemon. */
+/*
+ * Runs at the loopback's egress. Turns a clone from tc_send_records() into a sync record, and lets all other packets
+ * pass. The kernel routes the record and resolves its next hop, so records are sent even while the daemon is not
+ * running.
+ */
 SEC("tc")
 int sluice_record(struct __sk_buff *skb)
 {
@@ -298,7 +364,11 @@ int sluice_record(struct __sk_buff *skb)
 	return bpf_redirect_neigh(to->ifindex, NULL, 0, 0);
 }
 
-/* A test-run each second, with any IP packet: it shows the peers that records reach them, or why none do. */
+/*
+ * Sends a probe record to every recipient. The daemon runs this program once a second as a test run
+ * (BPF_PROG_TEST_RUN), with any IP packet. A probe shows a peer that records reach it. The kind RECORD_PAUSED also
+ * explains why no connections are reported.
+ */
 SEC("tc")
 int sluice_probe(struct __sk_buff *skb)
 {

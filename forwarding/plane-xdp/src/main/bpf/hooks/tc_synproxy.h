@@ -1,5 +1,20 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
-/* The SYN proxy at tc, and for both hooks what becomes of a server's answer. */
+/*
+ * tc_synproxy: the SYN proxy's programs at the tc hook, and the handling of the server's SYN-ACK for both hooks.
+ *
+ * The SYN proxy protects servers from SYN floods. It completes the handshake with the client by a SYN cookie, and only
+ * then connects to a server. datapath/synproxy/synproxy.h shows the exchange. The slow path and the full NAT programs
+ * tail-call three programs, each of which exists for IPv4 and IPv6:
+ *
+ *   sluice_tc_cookie  PROGRAM_SYNPROXY_COOKIE   sends the client a cookie, and checks it in the client's ACK
+ *   sluice_tc_call    PROGRAM_SYNPROXY_CONNECT  turns the client's ACK into a SYN to the server
+ *   sluice_tc_answer  PROGRAM_SYNPROXY_SYNACK   handles the server's SYN-ACK
+ *
+ * The bodies of the first two are in synproxy_programs.h, for which this file defines the ctx_ functions.
+ *
+ * The third turns one packet into two: an ACK for the server, and a window update that lets the client send. Only tc
+ * can clone a packet, so XDP hands the SYN-ACK to this program, too (include/xdp_to_tc.h).
+ */
 #ifndef SLUICE_TC_SYNPROXY_H
 #define SLUICE_TC_SYNPROXY_H
 
@@ -7,7 +22,10 @@
 #include "../datapath/synproxy/synproxy.h"
 #include "tc_client_addr.h"
 
-/* Puts the draft in the packet's place; 0: there is no room. */
+/*
+ * Completes the lengths and checksums of spkt, and replaces the frame's contents from the offset l3 on with it. If
+ * csum_complete is 0, the TCP checksum is left to the device. Returns false on failure.
+ */
 static __always_inline bool ctx_replace_packet(struct __sk_buff *skb, struct synproxy_packet *spkt,
 					       __u32 family, __u32 l3, int csum_complete)
 {
@@ -22,7 +40,11 @@ static __always_inline bool ctx_replace_packet(struct __sk_buff *skb, struct syn
 				    bytes, BPF_F_RECOMPUTE_CSUM);
 }
 
-/* Is the checksum at this offset left to the device? Only then does the kernel ignore a change of the payload. */
+/*
+ * Returns whether the device is going to compute the checksum at this offset, whose current value is `check`. Only in
+ * that case does bpf_l4_csum_replace() ignore a change of the payload, so the function tries such an update and then
+ * restores the field.
+ */
 static __always_inline bool tc_csum_is_offloaded_at(struct __sk_buff *skb, __u32 offset,
 						    __u16 check)
 {
@@ -35,8 +57,11 @@ static __always_inline bool tc_csum_is_offloaded_at(struct __sk_buff *skb, __u32
 }
 
 /*
- * As ctx_csum_is_complete(), of the packet whose header is in the draft, but exact: the draft replaces the packet,
- * and no device would finish a checksum that only looked offloaded.
+ * Returns whether the received packet has a complete TCP checksum, as opposed to one that is left to the device. spkt
+ * must still hold the packet's own IP header.
+ *
+ * Unlike ctx_csum_is_complete(), this test is exact. The packet that replaces this one inherits its offload state, and
+ * no device would complete a checksum that only appeared to be offloaded.
  */
 static __always_inline bool ctx_synproxy_csum_is_complete(struct __sk_buff *skb,
 							  struct synproxy_packet *spkt,
@@ -61,16 +86,19 @@ static __always_inline void ctx_tail_call(struct __sk_buff *skb, __u32 program)
 	bpf_tail_call(skb, &families_tc, program);
 }
 
+/* Counts a packet that is not forwarded, and passes or drops it as its verdict demands. */
 static __always_inline int ctx_finish(struct __sk_buff *skb, __u32 verdict)
 {
 	return tc_finish(skb, verdict, 0);
 }
 
+/* Sends the frame out through the device on which it arrived. */
 static __always_inline int ctx_send_back(struct __sk_buff *skb)
 {
 	return bpf_redirect(skb->ingress_ifindex, 0);
 }
 
+/* Sends the frame to the next hop of the request's server. */
 static __always_inline int ctx_send_to_server(struct __sk_buff *skb, struct fnat_request *fnat)
 {
 	return fnat->resolve_idx ? tc_send_via_neighbour(fnat->resolve_idx)
@@ -103,7 +131,10 @@ int sluice_tc_call6(struct __sk_buff *skb)
 	return synproxy_connect_server(skb, FAMILY_IPV6);
 }
 
-/* Whose answer is it? 0: nobody waits for one. */
+/*
+ * Parses a server's packet, and returns the local port of the proxied connection to which it responds. Returns NULL if
+ * the packet is not a response to one of the SYN proxy's SYNs.
+ */
 static __always_inline struct local_port *tc_synproxy_find_lport(struct __sk_buff *skb,
 								 __u32 family)
 {
@@ -113,7 +144,7 @@ static __always_inline struct local_port *tc_synproxy_find_lport(struct __sk_buf
 	pkt.ctx = skb;
 	pkt.data = (void *)(long)skb->data;
 	pkt.data_end = (void *)(long)skb->data_end;
-	OPTIMIZER_HIDE_VAR(pkt.data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(pkt.data); /* Keeps clang from spilling only 32 bits of a pointer to the stack. */
 	OPTIMIZER_HIDE_VAR(pkt.data_end);
 	pkt.family = family;
 	pkt.gso_size = skb->gso_size;
@@ -121,7 +152,10 @@ static __always_inline struct local_port *tc_synproxy_find_lport(struct __sk_buf
 	pkt_init(&pkt);
 	if (parse_packet(&pkt) != VERDICT_CONTINUE)
 		return NULL;
-	/* What XDP has noted may have given way to another packet's. */
+	/*
+	 * For NAT behind the SYN proxy, look up the port again. XDP has saved it in per-CPU memory, but another packet
+	 * may have overwritten that since.
+	 */
 	if (nat_handle_reply(&pkt) == VERDICT_CONTINUE)
 		synproxy_nat_save_reply_lport(pkt.real_idx, pkt.source_port);
 	lport = fnat_find_reply_lport(&pkt);
@@ -132,8 +166,11 @@ static __always_inline struct local_port *tc_synproxy_find_lport(struct __sk_buf
 }
 
 /*
- * The server learns who its client is at once: the client says nothing until its server speaks, or may have too much
- * to say for a header in front of it. 0: there is no room.
+ * Adds the client address header (PROXY protocol or TOA) to the ACK that completes the server's handshake. Returns 0 on
+ * failure.
+ *
+ * The header cannot wait for the client's first data. The client may send nothing until the server speaks, or its first
+ * segment may be too large to take a header.
  */
 __noinline int tc_synproxy_add_client_addr(struct __sk_buff *skb, struct local_port *lport,
 					   __u32 l3)
@@ -162,7 +199,10 @@ __noinline int tc_synproxy_add_client_addr(struct __sk_buff *skb, struct local_p
 	return 1;
 }
 
-/* sync_prepare_record() for a port whose server has accepted our SYN. The client gets no SYN-ACK of it. */
+/*
+ * Calls sync_prepare_record() for a connection whose server has accepted the SYN proxy's SYN. Returns whether a sync
+ * record should be sent. A record normally goes with the SYN-ACK to the client, but this SYN-ACK is not forwarded.
+ */
 __noinline int synproxy_prepare_record(struct local_port *lport)
 {
 	struct nat_lookup *nat = nat_lookup_scratch();
@@ -181,7 +221,10 @@ __noinline int synproxy_prepare_record(struct local_port *lport)
 	return nat_find_vip(lport->real_idx) && sync_prepare_record(&flow, 1);
 }
 
-/* Tells Java whether the server keeps our promise to the client (RFC 7323, 3.2). */
+/*
+ * Records for the daemon whether the server has declined TCP timestamps, to which the SYN proxy has already agreed with
+ * the client (RFC 7323, 3.2).
+ */
 static __always_inline void synproxy_report_timestamps(struct local_port *lport,
 						       struct synproxy_port *proxy,
 						       struct tcp_adjust *adj)
@@ -192,7 +235,17 @@ static __always_inline void synproxy_report_timestamps(struct local_port *lport,
 		WRITE_IF_CHANGED(source->no_timestamps, !adj->tsval);
 }
 
-/* A server's SYN-ACK: the server gets the end of the handshake, and its client may send. */
+/*
+ * The body of PROGRAM_SYNPROXY_SYNACK. Handles a server's SYN-ACK in three steps, and returns the tc action:
+ *
+ * 1. Stores the offsets between the server's sequence numbers and those that the client got with the cookie.
+ * 2. Rewrites the packet into the ACK that completes the server's handshake, and sends a clone of it.
+ * 3. Rewrites the packet into a window update from the server, which PROGRAM_FNAT_REPLY forwards to the client. The
+ *    client's send window has been 0 until now.
+ *
+ * A server that acknowledges anything other than the proxy's SYN still has an earlier connection on this port, and gets
+ * a reset.
+ */
 static __always_inline int tc_synproxy_handle_synack(struct __sk_buff *skb, __u32 family)
 {
 	struct local_port *lport = tc_synproxy_find_lport(skb, family);
@@ -256,7 +309,10 @@ int sluice_tc_answer6(struct __sk_buff *skb)
 	return tc_synproxy_handle_synack(skb, FAMILY_IPV6);
 }
 
-/* One that XDP has handed up; its frame gets back the address that it had (xdp_pass_to_tc). */
+/*
+ * Tail-calls PROGRAM_SYNPROXY_SYNACK for a server's response that XDP has handed to tc. First restores the bit of the
+ * destination MAC address that xdp_pass_to_tc() has flipped.
+ */
 static __always_inline int tc_synproxy_synack_from_xdp(struct __sk_buff *skb)
 {
 	__u32 *mac = (void *)(long)skb->data;

@@ -1,7 +1,20 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * tc's changes to a packet's bytes: headers in front, ICMP errors in its place, ports and checksums. The
- * kernel's helpers make them, which know what the device has still to do.
+ * tc_write: the functions that modify and send a packet at the tc hook, for both the fast path and the slow path.
+ * xdp_write.h is the XDP counterpart.
+ *
+ * The shared code in datapath/ decides what happens to a packet and rewrites its IP addresses. The steps that differ
+ * between the hooks are here:
+ *
+ * - rewriting a port and the TCP, UDP or SCTP checksum for NAT (tc_nat_l4);
+ * - adding a tunnel header (tc_encap);
+ * - replacing a packet with an ICMP error (tc_build_icmp_error, tc_tunnel_error);
+ * - sending a packet whose next hop the kernel must resolve first (tc_send_via_neighbour, tc_send_by_route).
+ *
+ * At tc a packet carries offload state. The egress device may still have to segment it (GSO) or complete its checksum
+ * (CHECKSUM_PARTIAL), and the ingress device may have stored a sum over the whole packet (CHECKSUM_COMPLETE). Most
+ * changes therefore go through kernel helpers, which keep that state correct. These helpers invalidate all packet
+ * pointers.
  */
 #ifndef SLUICE_TC_WRITE_H
 #define SLUICE_TC_WRITE_H
@@ -13,13 +26,18 @@
 #include "../datapath/packet/udp_checksum.h"
 #include "tc_offload.h"
 
-/* An ICMP error quotes at most so many bytes of a frame, its header included. */
+/*
+ * The maximum number of bytes of a frame, including its Ethernet header, that are needed to quote it in an ICMP error.
+ */
 #define MAX_QUOTED_FRAME_LEN (14 + MAX_ICMP6_ERROR_LEN)
 
-/* Frame, IP and TCP headers, with the longest options of IPv4 or as many bytes of IPv6 extensions. */
+/*
+ * The bytes needed for the Ethernet, IP and TCP headers, with the maximum of IPv4 options or as many bytes of IPv6
+ * extension headers.
+ */
 #define MAX_HEADERS_LEN (14 + 40 + 40 + 20)
 
-/* The headers between data and data_end. */
+/* Pulls the headers into the linear part of the skb, so that they lie between data and data_end. */
 static __always_inline void tc_pull_headers(struct __sk_buff *skb)
 {
 	__u32 linear = skb->data_end - skb->data;
@@ -30,8 +48,9 @@ static __always_inline void tc_pull_headers(struct __sk_buff *skb)
 }
 
 /*
- * The kernel finds the MAC of this server's next hop, and keeps the packet while it asks. A function for
- * the sake of the stack.
+ * Sends the packet to the next hop of a real server whose MAC address the data plane does not know. The kernel resolves
+ * the address, and queues the packet in the meantime. Returns the tc action. It is a separate function to keep the
+ * callers' stack small.
  */
 __noinline int tc_send_via_neighbour(__u32 real_idx)
 {
@@ -53,8 +72,11 @@ __noinline int tc_send_via_neighbour(__u32 real_idx)
 }
 
 /*
- * The same for the next hop towards the packet's destination. It is looked up once more, as the helper alone would
- * route the packet as one of this machine's own, to which other rules apply.
+ * Like tc_send_via_neighbour(), for the next hop toward the packet's destination address. ifindex is the device to use
+ * if the route lookup fails.
+ *
+ * The route is looked up again here, because bpf_redirect_neigh() alone would route the packet as if this host had
+ * created it, and other routing rules apply to such packets.
  */
 __noinline int tc_send_by_route(struct __sk_buff *skb, __u32 ifindex)
 {
@@ -82,7 +104,7 @@ __noinline int tc_send_by_route(struct __sk_buff *skb, __u32 ifindex)
 		__builtin_memcpy(fib->ipv6_dst, &h.ip6.daddr, sizeof(fib->ipv6_dst));
 	}
 	fib->ifindex = skb->ifindex;
-	fib->tot_len = 1; /* the caller has seen to the MTU */
+	fib->tot_len = 1; /* The caller has already checked the MTU. */
 	ret = fib_lookup_next_hop(skb, fib);
 	if (ret != BPF_FIB_LKUP_RET_SUCCESS && ret != BPF_FIB_LKUP_RET_NO_NEIGH)
 		return bpf_redirect_neigh(ifindex, NULL, 0, 0);
@@ -92,15 +114,18 @@ __noinline int tc_send_by_route(struct __sk_buff *skb, __u32 ifindex)
 }
 
 /*
- * Corrects the device's sum over the whole packet (CHECKSUM_COMPLETE) for IPv6's decremented hop
- * limit.
+ * Updates the skb's sum over the whole packet (CHECKSUM_COMPLETE) after the IPv6 hop limit was decremented. IPv4 needs
+ * no such update, because its header checksum compensates for the TTL.
  */
 static __always_inline void tc_csum_hop_limit(struct __sk_buff *skb)
 {
 	bpf_csum_update(skb, ~0x100U);
 }
 
-/* SCTP's checksum is not IP's kind: the address is not in it. */
+/*
+ * The SCTP part of tc_nat_l4(). SCTP's checksum is a CRC32c that does not cover the IP addresses, so it changes only if
+ * the port does.
+ */
 static __always_inline void tc_nat_sctp(struct __sk_buff *skb, struct packet *pkt)
 {
 	__u32 l4 = pkt->l4 - pkt->data, checksum = 0;
@@ -119,8 +144,9 @@ static __always_inline void tc_nat_sctp(struct __sk_buff *skb, struct packet *pk
 }
 
 /*
- * Port and checksum above IP. The checksum may be unfinished, for the device to complete: the
- * helper knows. Packet pointers are void afterwards.
+ * Completes a NAT rewrite whose IP address has already been replaced: writes pkt->new_port, and updates the transport
+ * checksum for the new address and port. The kernel's helper also handles a checksum that is left to the device. An
+ * IPv4 UDP datagram without a checksum gets one. Invalidates all packet pointers.
  */
 static __always_inline void tc_nat_l4(struct __sk_buff *skb, struct packet *pkt)
 {
@@ -141,12 +167,15 @@ static __always_inline void tc_nat_l4(struct __sk_buff *skb, struct packet *pkt)
 	}
 	if ((void *)(ports + 2) > pkt->data_end)
 		return;
-	/* Before the helpers, which void the pointer. */
+	/* Write the port before calling the helpers, which invalidate the pointer. */
 	ports[pkt->nat == NAT_SOURCE ? 0 : 1] = pkt->new_port;
 	if (pkt_is_ipv6(pkt)) {
 		csum_diff = csum_fold32(pkt->csum_diff);
 		bpf_l4_csum_replace(skb, check, 0, csum_diff, BPF_F_PSEUDO_HDR | udp);
-		/* The helper's idea of a sum over the whole packet is IPv4's. */
+		/*
+		 * The helper updates CHECKSUM_COMPLETE as for IPv4, whose header checksum cancels the change of the
+		 * address. IPv6 has none, so the difference is added here.
+		 */
 		bpf_csum_update(skb, csum_diff);
 	} else {
 		bpf_l4_csum_replace(skb, check, pkt->old_address, pkt->new_address,
@@ -161,9 +190,11 @@ static __always_inline void tc_nat_l4(struct __sk_buff *skb, struct packet *pkt)
 }
 
 /*
- * IP in IP of one family, and in front of it these MACs. The device does not learn of the new header, as it
- * does by the flags below, so there must be nothing that it has still to change in the packet. 0: there is no
- * room.
+ * Encapsulates the packet in an IP header of its own family (IPIP), and writes the next hop's MAC addresses. Returns
+ * false on failure.
+ *
+ * Unlike tc_encap(), this shortcut does not inform the kernel or the device about the tunnel. The packet must therefore
+ * need neither segmentation nor checksum offload.
  */
 static __always_inline bool tc_encap_ipip(struct __sk_buff *skb, void *ip, struct tunnel *tunnel,
 					  struct next_hop *hop, __u32 family)
@@ -179,7 +210,7 @@ static __always_inline bool tc_encap_ipip(struct __sk_buff *skb, void *ip, struc
 		return false;
 	eth_write_macs(frame, hop);
 	encap_write_ipip(frame + sizeof(struct ethhdr), &outer, tunnel, family);
-	/* IPv4's header adds nothing to a sum over the whole packet. */
+	/* Update CHECKSUM_COMPLETE for the new header. An IPv4 header sums to zero and needs no update. */
 	if (family == FAMILY_IPV6)
 		bpf_csum_update(skb, csum_fold32(outer.word[0] + (__u64)outer.word[1] +
 						 csum_address(&tunnel->source) +
@@ -188,8 +219,11 @@ static __always_inline bool tc_encap_ipip(struct __sk_buff *skb, void *ip, struc
 }
 
 /*
- * A header in front of the packet, on its way to this real server; 0: it could not be. The flags
- * tell the device how to segment the frame; what we fragment ourselves needs none.
+ * Adds the tunnel header (IPIP, GUE or GRE) for this real server between the Ethernet header and the packet. Returns 0
+ * on failure.
+ *
+ * The BPF_F_ADJ_ROOM_ENCAP flags let the device segment the encapsulated frame. They are left out with will_fragment,
+ * when the data plane fragments the packet itself.
  */
 __noinline int tc_encap(struct __sk_buff *skb, __u32 real_idx, __u32 will_fragment)
 {
@@ -222,7 +256,10 @@ __noinline int tc_encap(struct __sk_buff *skb, __u32 real_idx, __u32 will_fragme
 				    BPF_F_RECOMPUTE_CSUM);
 }
 
-/* Replaces the packet by an ICMP error about it; 0: none is sent. */
+/*
+ * Replaces the packet with the ICMP error for this verdict, addressed to the packet's sender. `detail` is the MTU for
+ * VERDICT_TOO_BIG. Returns 0 if no error is to be sent, for example because of the rate limit.
+ */
 __noinline int tc_build_icmp_error(struct __sk_buff *skb, __u32 verdict, __u32 detail)
 {
 	struct icmp_error_spec spec = {};
@@ -233,11 +270,14 @@ __noinline int tc_build_icmp_error(struct __sk_buff *skb, __u32 verdict, __u32 d
 	end = (void *)(long)skb->data_end;
 	if (!icmp_prepare_error(&spec, data, end, verdict, detail) || !icmp_ratelimit_admit())
 		return 0;
-	/* Else the device would complete the quoted packet's checksum, and so falsify the error's. */
+	/*
+	 * Trim the packet to the quoted part, and end its checksum offload. Otherwise the device would complete the
+	 * checksum of the quoted packet, and so invalidate the ICMP checksum.
+	 */
 	if (bpf_skb_change_tail(skb, sizeof(struct ethhdr) + spec.quoted_len, 0) ||
 	    (tc_is_offloaded(skb) && !tc_end_offload(skb)))
 		return 0;
-	/* Behind the frame's header, which a device without Ethernet takes off. */
+	/* Insert the new headers after the Ethernet header, which a device without Ethernet removes. */
 	if (bpf_skb_adjust_room(skb, spec.header_len, BPF_ADJ_ROOM_MAC, 0))
 		return 0;
 	ctx_pull(skb, sizeof(struct ethhdr) + MAX_ICMP6_ERROR_LEN);
@@ -247,8 +287,8 @@ __noinline int tc_build_icmp_error(struct __sk_buff *skb, __u32 verdict, __u32 d
 }
 
 /*
- * Turns a router's error about a tunnel's header into one to the client. TC_ACT_UNSPEC: it is no
- * such error.
+ * Handles an ICMP error that a router has sent about a tunnel's outer header: turns it into an error about the inner
+ * packet, and sends that to the client. Returns the tc action, or TC_ACT_UNSPEC if the packet is not such an error.
  */
 __noinline int tc_tunnel_error(struct __sk_buff *skb)
 {
@@ -269,7 +309,7 @@ __noinline int tc_tunnel_error(struct __sk_buff *skb)
 	return bpf_redirect(fib->ifindex, 0);
 }
 
-/* --- for fast_path.h --- */
+/* --- The ctx_ functions that fast_path.h expects from the hook --- */
 
 static __always_inline __u32 ctx_frame_len(struct __sk_buff *skb)
 {
@@ -281,14 +321,18 @@ static __always_inline __u32 ctx_ingress_ifindex(struct __sk_buff *skb)
 	return skb->ifindex;
 }
 
+/* Returns the payload size of each packet of a GSO frame, in bytes, or 0 for an ordinary frame. */
 static __always_inline __u32 ctx_gso_size(struct __sk_buff *skb)
 {
 	return skb->gso_size;
 }
 
 /*
- * Is the TCP or UDP checksum complete? Where the device is to compute it (checksum offload), the field
- * has the sum of the pseudo header. One complete checksum in 65,536 looks the same, and is treated so.
+ * Returns whether the TCP or UDP checksum is complete, so that it can be updated without a helper. It must be called
+ * before the addresses change.
+ *
+ * With checksum offload, the field holds only the sum of the pseudo header. One complete checksum in 65,536 happens to
+ * have that value. It is treated as offloaded, which only makes the caller use the helpers.
  */
 static __always_inline int ctx_csum_is_complete(struct packet *pkt)
 {
@@ -306,13 +350,17 @@ static __always_inline int ctx_csum_is_complete(struct packet *pkt)
 	return check && check != (__u16)~csum_apply_diff(0xffff, sum);
 }
 
+/* Updates the offload state after the TTL or hop limit was decremented. */
 static __always_inline void ctx_csum_hop_limit(struct __sk_buff *skb, __u32 family)
 {
 	if (family == FAMILY_IPV6)
 		tc_csum_hop_limit(skb);
 }
 
-/* The address has been replaced. */
+/*
+ * Rewrites the port and updates the transport checksum, after NAT has replaced the IP address. csum_complete is the
+ * result of ctx_csum_is_complete().
+ */
 static __always_inline void ctx_nat_l4(struct packet *pkt, int csum_complete)
 {
 	if (!csum_complete) {
@@ -321,8 +369,8 @@ static __always_inline void ctx_nat_l4(struct packet *pkt, int csum_complete)
 		return;
 	}
 	/*
-	 * The device's sum over the whole packet (CHECKSUM_COMPLETE): IPv4's header always sums to zero, so
-	 * only the change of the checksum above it counts. With IPv6 that and the address's cancel out.
+	 * Update the skb's sum over the whole packet (CHECKSUM_COMPLETE). An IPv4 header always sums to zero, so only
+	 * the change of the transport checksum counts. With IPv6, that change and the change of the address cancel out.
 	 */
 	if (!pkt_is_ipv6(pkt))
 		bpf_csum_update(pkt->ctx,
@@ -330,7 +378,10 @@ static __always_inline void ctx_nat_l4(struct packet *pkt, int csum_complete)
 	rewrite_port(pkt, pkt->l4, pkt->l4 + (pkt->protocol == IPPROTO_UDP ? 6 : 16));
 }
 
-/* Both ends have other addresses and ports: corrects the checksums by how much sums have changed. */
+/*
+ * Updates the transport checksum after full NAT has replaced both addresses and both ports. addr_csum_diff is the
+ * change in the pseudo header, and port_csum_diff the change in the transport header.
+ */
 static __always_inline void ctx_fnat_update_csum(struct packet *pkt, __u64 addr_csum_diff,
 						 __u64 port_csum_diff, int csum_complete)
 {
@@ -344,7 +395,7 @@ static __always_inline void ctx_fnat_update_csum(struct packet *pkt, __u64 addr_
 		bpf_l4_csum_replace(pkt->ctx, l4 + offset, 0, csum_fold32(port_csum_diff), udp);
 		return;
 	}
-	/* As in ctx_nat_l4(). */
+	/* Update CHECKSUM_COMPLETE, as in ctx_nat_l4(). */
 	if (!pkt_is_ipv6(pkt))
 		bpf_csum_update(pkt->ctx, ~csum_fold32(addr_csum_diff));
 	sum = csum_apply_diff(*check, addr_csum_diff + port_csum_diff);

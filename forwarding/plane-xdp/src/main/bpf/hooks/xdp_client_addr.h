@@ -1,20 +1,37 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
-/* The PROXY protocol at XDP: the last program of what gets a header. */
+/*
+ * xdp_client_addr: inserts the client's address into a full NAT request, at the XDP hook. tc_client_addr.h is the tc
+ * counterpart.
+ *
+ * With full NAT, a server sees the director's address as the source of a connection. It can learn the client's address
+ * from a "client address header": a PROXY protocol header in front of the client's data, or the TCP option TOA. For
+ * example, a connection's first segment "GET / ..." reaches the server as "PROXY TCP4 198.51.100.1 192.0.2.10 40000
+ * 80\r\nGET / ...".
+ *
+ * datapath/client_addr decides which packets need the header, and builds it. For those packets xdp_fnat_request()
+ * tail-calls sluice_xdp_tell() (PROGRAM_CLIENT_ADDR), the last program on the slow path. It grows the frame at the
+ * front, moves the protocol headers there, writes the client address header into the gap, and sends the packet. The
+ * payload stays where it is.
+ */
 #ifndef SLUICE_XDP_CLIENT_ADDR_H
 #define SLUICE_XDP_CLIENT_ADDR_H
 
 #include "xdp_fnat.h"
 
-/* Frame, IP and TCP headers, in steps of two bytes. */
+/* The maximum length of the Ethernet, IP and TCP headers that can be moved, in units of two bytes. */
 #define MAX_HEADER_HALFWORDS 256
 
-/* Moves the beginning of the frame, up to `to`, forward by so many bytes. */
+/*
+ * Moves the headers to the new start of a frame that has just grown by `bytes` bytes at its front. `to` is the length
+ * of the headers, so the gap then begins at that offset. Returns 0 if the frame is truncated or the headers are too
+ * long.
+ */
 __noinline int xdp_move_headers(struct xdp_md *ctx, __u32 bytes, __u32 to)
 {
 	void *data = (void *)(long)ctx->data, *end = (void *)(long)ctx->data_end;
 	__u16 *dst, *from;
 
-	OPTIMIZER_HIDE_VAR(data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(data); /* Keeps clang from spilling only 32 bits of a pointer to the stack. */
 	OPTIMIZER_HIDE_VAR(end);
 	dst = data;
 	from = data + (bytes & (CLIENT_ADDR_BUFFER_SIZE - 1));
@@ -29,14 +46,17 @@ __noinline int xdp_move_headers(struct xdp_md *ctx, __u32 bytes, __u32 to)
 	return 0;
 }
 
-/* Writes the header there. */
+/*
+ * Copies the header from client_addr_header_scratch() into the frame, at the offset `to`. Returns 0 if the frame is too
+ * short.
+ */
 __noinline int xdp_write_client_addr(struct xdp_md *ctx, __u32 to)
 {
 	void *data = (void *)(long)ctx->data, *end = (void *)(long)ctx->data_end;
 	struct client_addr_header *header = client_addr_header_scratch();
 	__u8 *dst;
 
-	OPTIMIZER_HIDE_VAR(data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(data); /* Keeps clang from spilling only 32 bits of a pointer to the stack. */
 	OPTIMIZER_HIDE_VAR(end);
 	if (!header)
 		return 0;
@@ -52,16 +72,19 @@ __noinline int xdp_write_client_addr(struct xdp_md *ctx, __u32 to)
 	return 1;
 }
 
-/* Shortens the frame to so many bytes; 0: it could not be. */
+/* Shortens the frame to `to` bytes. Returns false on failure. */
 static __always_inline bool xdp_trim_frame(struct xdp_md *ctx, __u32 to)
 {
 	__s64 bytes = (void *)(long)ctx->data_end - (void *)(long)ctx->data;
 
-	OPTIMIZER_HIDE_VAR(bytes); /* else clang subtracts pointers in 32 bits */
+	OPTIMIZER_HIDE_VAR(bytes); /* Keeps clang from subtracting the pointers in 32 bits. */
 	return !bpf_xdp_adjust_tail(ctx, to - bytes);
 }
 
-/* 0: there is no room. */
+/*
+ * Inserts the client address header, and updates the lengths and checksums. With CLIENT_ADDR_STRIP_PAYLOAD it only
+ * removes the payload instead. Returns false on failure, for example if the frame has too little headroom.
+ */
 static __always_inline bool xdp_insert_client_addr(struct xdp_md *ctx, struct fnat_request *fnat,
 						   struct client_addr_header *header)
 {
@@ -84,12 +107,17 @@ static __always_inline bool xdp_insert_client_addr(struct xdp_md *ctx, struct fn
 	       xdp_write_client_addr(ctx, header->offset);
 }
 
+/* Counts and drops a packet that needs the client address header but cannot carry it. */
 static __always_inline int xdp_drop_without_client_addr(struct fnat_request *fnat)
 {
 	stats_count_event(EVENT_UNTOLD);
 	return xdp_fnat_drop(fnat, VERDICT_TOO_BIG);
 }
 
+/*
+ * PROGRAM_CLIENT_ADDR: adds the client address header to the request in fnat_request_scratch(), and sends the request
+ * to its server.
+ */
 SEC("xdp")
 int sluice_xdp_tell(struct xdp_md *ctx)
 {

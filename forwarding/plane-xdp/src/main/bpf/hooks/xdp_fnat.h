@@ -1,11 +1,29 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
-/* Full NAT at XDP: the last program of a request, and the only one of a reply. */
+/*
+ * xdp_fnat: the slow-path programs of full NAT at the XDP hook. tc_fnat.h is the tc counterpart, and
+ * datapath/fnat/fnat.h has the logic that both share.
+ *
+ * Full NAT rewrites both ends of a packet. The server sees the connection come from a "local address" of the director
+ * and a "local port" that is allocated for the connection:
+ *
+ *   request  client:40000 -> VIP:80      becomes  local:2000 -> server:8080
+ *   reply    server:8080 -> local:2000   becomes  VIP:80 -> client:40000
+ *
+ * A request first takes the ordinary NAT path, which rewrites its destination. xdp_slow_path(), or the fast path for a
+ * SYN, then tail-calls PROGRAM_FNAT_REQUEST, xdp_fnat_request(), which rewrites the source and sends the packet.
+ *
+ * A reply matches no service, so xdp_slow_path() tail-calls PROGRAM_FNAT_REPLY, xdp_fnat_reply(), which finds the
+ * client by the local port and rewrites both ends.
+ *
+ * If client and server have different IP versions, the IP header is translated, too (NAT46 and NAT64, "xlat"). Data
+ * packets of established connections usually stay in fast_fnat.h and do not come here.
+ */
 #ifndef SLUICE_XDP_FNAT_H
 #define SLUICE_XDP_FNAT_H
 
 #include "../datapath/fnat/fnat.h"
 
-/* Corrects TCP's checksum by a change of what it covers. */
+/* Updates the TCP checksum after the header or payload has changed by csum_diff. l4 is the offset of the TCP header. */
 static __always_inline void xdp_update_tcp_csum(struct xdp_md *ctx, __u32 l4, __u32 csum_diff)
 {
 	struct tcphdr *tcp = (void *)(long)ctx->data + (l4 & 0x1ff);
@@ -14,7 +32,10 @@ static __always_inline void xdp_update_tcp_csum(struct xdp_md *ctx, __u32 l4, __
 		tcp->check = csum_apply_diff(tcp->check, csum_diff);
 }
 
-/* Gives the packet the other family's header; 0: it could not be. */
+/*
+ * Translates the packet between IPv4 and IPv6, with the addresses and ports in xlat_scratch(). Replaces the IP header,
+ * and updates the Ethernet header and the TCP or UDP checksum. Returns 0 on failure.
+ */
 __noinline int xdp_xlat(struct xdp_md *ctx)
 {
 	struct xlat *xlat = xlat_scratch();
@@ -51,6 +72,10 @@ __noinline int xdp_xlat(struct xdp_md *ctx)
 	return 1;
 }
 
+/*
+ * Replaces an ICMP error with its translation into the other IP version, which is in xlat_scratch(). With new_macs the
+ * frame also gets the MAC addresses stored there. Returns 0 on failure.
+ */
 int ctx_replace_with_xlat_error(struct xdp_md *ctx, __u32 new_macs)
 {
 	struct xlat *xlat = xlat_scratch();
@@ -62,7 +87,7 @@ int ctx_replace_with_xlat_error(struct xdp_md *ctx, __u32 new_macs)
 		return 0;
 	__builtin_memcpy(macs, new_macs ? (void *)xlat->macs : data, sizeof(macs));
 	ipv6 = xlat->family == FAMILY_IPV6;
-	OPTIMIZER_HIDE_VAR(excess); /* else clang subtracts pointers in 32 bits */
+	OPTIMIZER_HIDE_VAR(excess); /* Keeps clang from subtracting the pointers in 32 bits. */
 	excess -= sizeof(struct ethhdr) + (ipv6 ? sizeof(xlat->error) : 56);
 	if (excess > 0 ? bpf_xdp_adjust_tail(ctx, -excess) : bpf_xdp_adjust_head(ctx, excess))
 		return 0;
@@ -80,25 +105,35 @@ int ctx_replace_with_xlat_error(struct xdp_md *ctx, __u32 new_macs)
 	return 1;
 }
 
+/* Counts and traces a request with this verdict, and drops it. */
 static __always_inline int xdp_fnat_drop(struct fnat_request *fnat, __u32 verdict)
 {
 	fnat_finish_request(fnat, verdict);
 	return XDP_DROP;
 }
 
-/* Sends a finished request to its server: whole, or by tc in fragments of at most `mtu` bytes. */
+/*
+ * Sends a rewritten request to its server. If `mtu` is not 0, the request is handed to tc, which sends it in fragments
+ * of at most `mtu` bytes. Returns the XDP action.
+ */
 static __always_inline int xdp_fnat_send(struct xdp_md *ctx, struct fnat_request *fnat, __u32 mtu)
 {
 	struct device *device = TABLE_AT(devices, ctx->ingress_ifindex % DEVICES);
 	__s64 bytes = (void *)(long)ctx->data_end - (void *)(long)ctx->data;
 
-	OPTIMIZER_HIDE_VAR(bytes); /* else clang subtracts pointers in 32 bits */
+	OPTIMIZER_HIDE_VAR(bytes); /* Keeps clang from subtracting the pointers in 32 bits. */
 	return device ? xdp_send(ctx, device, mtu ? bytes - mtu : 0, fnat->ifindex,
 				 fnat->resolve_idx)
 		      : XDP_DROP;
 }
 
-/* The request gets its source, and leaves. */
+/*
+ * The body of PROGRAM_FNAT_REQUEST. Finds or allocates the connection's local address and port, adjusts the TCP
+ * sequence numbers, rewrites the source and sends the request. Returns the XDP action.
+ *
+ * Two cases continue in another program: PROGRAM_SYNPROXY_CONNECT if the server has not yet accepted the SYN proxy's
+ * SYN, and PROGRAM_CLIENT_ADDR if the packet must carry the client's address.
+ */
 static __always_inline int xdp_fnat_request(struct xdp_md *ctx, __u32 family)
 {
 	__u32 device_idx = ctx->ingress_ifindex % DEVICES;
@@ -141,7 +176,7 @@ static __always_inline int xdp_fnat_request(struct xdp_md *ctx, __u32 family)
 	pkt.ctx = ctx;
 	pkt.data = (void *)(long)ctx->data;
 	pkt.data_end = (void *)(long)ctx->data_end;
-	OPTIMIZER_HIDE_VAR(pkt.data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(pkt.data); /* Keeps clang from spilling only 32 bits of a pointer to the stack. */
 	OPTIMIZER_HIDE_VAR(pkt.data_end);
 	pkt.family = family;
 	pkt.frame_bytes = pkt.data_end - pkt.data;
@@ -172,7 +207,10 @@ int sluice_xdp_source6(struct xdp_md *ctx)
 	return xdp_fnat_request(ctx, FAMILY_IPV6);
 }
 
-/* The reply as the server sent it: ICMP errors quote it so. */
+/*
+ * Restores the destination and the TCP sequence numbers of a reply that cannot be forwarded. An ICMP error must quote
+ * the packet as the server sent it.
+ */
 static __always_inline void xdp_fnat_undo_reply(struct packet *pkt, struct local_port *lport)
 {
 	struct address *local = TABLE_AT(local_addresses, lport->addr_idx);
@@ -187,7 +225,10 @@ static __always_inline void xdp_fnat_undo_reply(struct packet *pkt, struct local
 			    fnat_adjust_reply_tcp(pkt->ctx, lport, true));
 }
 
-/* A reply to a client of the other family, or why it cannot be sent. */
+/*
+ * Translates a reply to the IP version of its client, and sends it. Returns VERDICT_REPLY and sets *action, or returns
+ * the verdict that says why the reply cannot be sent.
+ */
 static __always_inline __u32 xdp_fnat_xlat_reply(struct xdp_md *ctx, struct device *device,
 						 struct packet *pkt, struct local_port *lport,
 						 int *action)
@@ -213,7 +254,15 @@ static __always_inline __u32 xdp_fnat_xlat_reply(struct xdp_md *ctx, struct devi
 	return VERDICT_REPLY;
 }
 
-/* Whatever was for nobody else: a server's reply to a local port, or the stack's. */
+/*
+ * The body of PROGRAM_FNAT_REPLY, which gets every packet that matched no service while full NAT is in use. If the
+ * packet is a server's reply to an allocated local port, it is rewritten to go from the VIP to the client, and sent.
+ * Other packets normally pass to the kernel. Returns the XDP action.
+ *
+ * Three cases continue in another program: a later fragment returns to the slow path once it has its client's address,
+ * a server's response to the SYN proxy is handed to tc, and a packet that redispatch withholds goes to
+ * PROGRAM_SYN_REPLAY.
+ */
 static __always_inline int xdp_fnat_reply(struct xdp_md *ctx, __u32 family)
 {
 	struct nat_lookup *nat;
@@ -226,7 +275,7 @@ static __always_inline int xdp_fnat_reply(struct xdp_md *ctx, __u32 family)
 	pkt.ctx = ctx;
 	pkt.data = (void *)(long)ctx->data;
 	pkt.data_end = (void *)(long)ctx->data_end;
-	OPTIMIZER_HIDE_VAR(pkt.data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(pkt.data); /* Keeps clang from spilling only 32 bits of a pointer to the stack. */
 	OPTIMIZER_HIDE_VAR(pkt.data_end);
 	pkt.family = family;
 	pkt.ingress = ctx->ingress_ifindex;
@@ -255,7 +304,10 @@ static __always_inline int xdp_fnat_reply(struct xdp_md *ctx, __u32 family)
 				      PROGRAM_SYN_REPLAY + (family == FAMILY_IPV6));
 		return xdp_finish(ctx, verdict, 0);
 	}
-	/* Only now, or they would have kept places on the stack: see StackTest. */
+	/*
+	 * These lookups come late, so that the pointers take no stack slots during the calls above. StackTest checks
+	 * the stack size.
+	 */
 	nat = nat_lookup_scratch();
 	device = TABLE_AT(devices, ctx->ingress_ifindex % DEVICES);
 	if (!nat || !device)

@@ -1,11 +1,28 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
-/* The SYN proxy at XDP. What needs two packets in place of one is handed up to tc. */
+/*
+ * xdp_synproxy: the SYN proxy's programs at the XDP hook.
+ *
+ * The SYN proxy protects servers from SYN floods. It completes the handshake with the client by a SYN cookie, and only
+ * then connects to a server. datapath/synproxy/synproxy.h shows the exchange. The slow path and the full NAT programs
+ * tail-call two programs, each of which exists for IPv4 and IPv6:
+ *
+ *   sluice_xdp_cookie  PROGRAM_SYNPROXY_COOKIE   sends the client a cookie, and checks it in the client's ACK
+ *   sluice_xdp_call    PROGRAM_SYNPROXY_CONNECT  turns the client's ACK into a SYN to the server
+ *
+ * Their bodies are in synproxy_programs.h, for which this file defines the ctx_ functions.
+ *
+ * The server's SYN-ACK must become two packets, one for each side. XDP cannot clone a packet, so xdp_fnat_reply() hands
+ * the SYN-ACK to tc (tc_synproxy.h).
+ */
 #ifndef SLUICE_XDP_SYNPROXY_H
 #define SLUICE_XDP_SYNPROXY_H
 
 #include "../datapath/synproxy/synproxy.h"
 
-/* Puts the draft in the packet's place; 0: there is no room. */
+/*
+ * Completes the lengths and checksums of spkt, and replaces the frame's contents from the offset l3 on with it. Returns
+ * false on failure.
+ */
 static __always_inline bool ctx_replace_packet(struct xdp_md *ctx, struct synproxy_packet *spkt,
 					       __u32 family, __u32 l3, int csum_complete)
 {
@@ -15,7 +32,7 @@ static __always_inline bool ctx_replace_packet(struct xdp_md *ctx, struct synpro
 		verifier_bound_length(synproxy_packet_finish(spkt, family, csum_complete), max_len);
 	__s64 growth = (__s64)ctx->data - ctx->data_end;
 
-	OPTIMIZER_HIDE_VAR(growth); /* else clang subtracts pointers in 32 bits */
+	OPTIMIZER_HIDE_VAR(growth); /* Keeps clang from subtracting the pointers in 32 bits. */
 	l3 &= 0x1f;
 	if (!bytes || bpf_xdp_adjust_tail(ctx, growth + l3 + bytes))
 		return false;
@@ -23,6 +40,7 @@ static __always_inline bool ctx_replace_packet(struct xdp_md *ctx, struct synpro
 				    bytes);
 }
 
+/* Returns true, because XDP has no checksum offload. */
 static __always_inline bool ctx_synproxy_csum_is_complete(struct xdp_md *ctx,
 							  struct synproxy_packet *spkt,
 							  __u32 family, struct parsed_headers *hdrs)
@@ -35,16 +53,19 @@ static __always_inline void ctx_tail_call(struct xdp_md *ctx, __u32 program)
 	bpf_tail_call(ctx, &families_xdp, program);
 }
 
+/* Counts a packet that is not forwarded, and passes or drops it as its verdict demands. */
 static __always_inline int ctx_finish(struct xdp_md *ctx, __u32 verdict)
 {
 	return xdp_finish(ctx, verdict, 0);
 }
 
+/* Sends the frame out through the device on which it arrived. */
 static __always_inline int ctx_send_back(struct xdp_md *ctx)
 {
 	return ctx_redirect(ctx, ctx->ingress_ifindex);
 }
 
+/* Sends the frame to the next hop of the request's server. */
 static __always_inline int ctx_send_to_server(struct xdp_md *ctx, struct fnat_request *fnat)
 {
 	__u32 device_idx = ctx->ingress_ifindex % DEVICES;

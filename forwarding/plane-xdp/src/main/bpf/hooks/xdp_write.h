@@ -1,7 +1,18 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * XDP's changes to a packet's bytes, without help from the kernel: headers in front, ICMP errors in its
- * place, ports and checksums.
+ * xdp_write: the functions that modify and send a packet at the XDP hook, for both the fast path and the slow path.
+ * tc_write.h is the tc counterpart.
+ *
+ * The shared code in datapath/ decides what happens to a packet and rewrites its IP addresses. The steps that differ
+ * between the hooks are here:
+ *
+ * - rewriting a port and the TCP, UDP or SCTP checksum for NAT (xdp_nat_l4);
+ * - adding a tunnel header (xdp_encap);
+ * - replacing a packet with an ICMP error (xdp_build_icmp_error, xdp_tunnel_error);
+ * - sending the packet (xdp_send), or handing it to tc if XDP cannot send it (xdp_pass_to_tc).
+ *
+ * At XDP a frame is always a single packet with a complete checksum. These functions therefore write the bytes
+ * directly, and need the kernel only to move the start or the end of the frame.
  */
 #ifndef SLUICE_XDP_WRITE_H
 #define SLUICE_XDP_WRITE_H
@@ -12,7 +23,10 @@
 #include "../datapath/packet/encap.h"
 #include "../datapath/packet/udp_checksum.h"
 
-/* The outer header of 20, 24, … 52 bytes; the packet behind it has 28 at least. */
+/*
+ * Copies a prepared tunnel header of 20, 24, ... or 52 bytes to `to`. Returns false if the frame is too short. The
+ * bounds checks may reach past the header, because the inner packet that follows it has at least 28 bytes.
+ */
 static __always_inline bool xdp_write_encap_header(__u32 *to, void *end, struct encap *encap)
 {
 	if ((void *)(to + 10) > end)
@@ -32,7 +46,10 @@ static __always_inline bool xdp_write_encap_header(__u32 *to, void *end, struct 
 	return true;
 }
 
-/* IP in IP of one family: its header, and in front of it these MACs. 0: there is no room. */
+/*
+ * Encapsulates the packet in an IP header of its own family (IPIP), and writes a new Ethernet header with the 12 bytes
+ * at `macs`. Returns false on failure, for example if the frame has too little headroom.
+ */
 static __always_inline bool xdp_encap_ipip(struct xdp_md *ctx, void *ip, struct tunnel *tunnel,
 					   const __u32 *macs, __u32 family)
 {
@@ -54,7 +71,10 @@ static __always_inline bool xdp_encap_ipip(struct xdp_md *ctx, void *ip, struct 
 	return true;
 }
 
-/* A header in front of the packet, on its way to this real server; 0: it could not be. */
+/*
+ * Adds the tunnel header (IPIP, GUE or GRE) for this real server between the Ethernet header and the packet. Returns 0
+ * on failure.
+ */
 __noinline int xdp_encap(struct xdp_md *ctx, __u32 real_idx)
 {
 	struct tunnel *tunnel = TABLE_AT(tunnels, real_idx);
@@ -82,7 +102,10 @@ __noinline int xdp_encap(struct xdp_md *ctx, __u32 real_idx)
 	return 1;
 }
 
-/* Replaces the packet by an ICMP error about it; 0: none is sent. */
+/*
+ * Replaces the packet with the ICMP error for this verdict, addressed to the packet's sender. `detail` is the MTU for
+ * VERDICT_TOO_BIG. Returns 0 if no error is to be sent, for example because of the rate limit.
+ */
 __noinline int xdp_build_icmp_error(struct xdp_md *ctx, __u32 verdict, __u32 detail)
 {
 	void *data = (void *)(long)ctx->data;
@@ -92,7 +115,7 @@ __noinline int xdp_build_icmp_error(struct xdp_md *ctx, __u32 verdict, __u32 det
 
 	if (!icmp_prepare_error(&spec, data, end, verdict, detail) || !icmp_ratelimit_admit())
 		return 0;
-	OPTIMIZER_HIDE_VAR(excess); /* else clang subtracts pointers in 32 bits */
+	OPTIMIZER_HIDE_VAR(excess); /* Keeps clang from subtracting the pointers in 32 bits. */
 	excess -= sizeof(struct ethhdr) + spec.quoted_len;
 	if (excess < 0 || (excess && bpf_xdp_adjust_tail(ctx, -excess)))
 		return 0;
@@ -104,8 +127,12 @@ __noinline int xdp_build_icmp_error(struct xdp_md *ctx, __u32 verdict, __u32 det
 }
 
 /*
- * Hands a finished packet to sluice_send, which runs after this program on the same device. excess: by
- * how much the frame exceeds the MTU. with_record: the one of sync_pending_scratch() goes with it. The packet has been counted.
+ * Hands a packet that has been rewritten and counted to the tc program sluice_send(), which runs next on the same
+ * device. Inserts a struct xdp_to_tc_header with the instructions after the Ethernet header. Returns XDP_PASS, or
+ * XDP_DROP if the header cannot be inserted.
+ *
+ * `excess` is the result of xdp_excess_bytes(); if it is not 0, tc fragments the packet. ifindex and resolve_idx are
+ * copied into the header. With with_record, the pending sync record in sync_pending_scratch() is inserted as well.
  */
 __noinline int xdp_pass_to_tc(struct xdp_md *ctx, __u32 excess, __u32 ifindex, __u32 resolve_idx,
 			      __u32 with_record)
@@ -115,7 +142,7 @@ __noinline int xdp_pass_to_tc(struct xdp_md *ctx, __u32 excess, __u32 ifindex, _
 	__s64 bytes = (void *)(long)ctx->data_end - (void *)from;
 	struct xdp_to_tc_header *header;
 
-	OPTIMIZER_HIDE_VAR(bytes); /* else clang subtracts pointers in 32 bits */
+	OPTIMIZER_HIDE_VAR(bytes); /* Keeps clang from subtracting the pointers in 32 bits. */
 	if ((void *)(from + 4) > (void *)(long)ctx->data_end)
 		return XDP_DROP;
 	__builtin_memcpy(head, from, sizeof(head));
@@ -126,7 +153,10 @@ __noinline int xdp_pass_to_tc(struct xdp_md *ctx, __u32 excess, __u32 ifindex, _
 	header = (void *)to + sizeof(struct ethhdr);
 	if ((void *)(header + 1) > (void *)(long)ctx->data_end)
 		return XDP_DROP;
-	/* It must not look like our own: one whose next hop is known does not. */
+	/*
+	 * sluice_send() checks only frames that are addressed to another host. A frame with the next hop's MAC address
+	 * already is. An unresolved one still has this device's address, so one bit of that is flipped.
+	 */
 	if (resolve_idx)
 		head[0] ^= bpf_htonl(1);
 	__builtin_memcpy(to, head, sizeof(head));
@@ -148,19 +178,23 @@ __noinline int xdp_pass_to_tc(struct xdp_md *ctx, __u32 excess, __u32 ifindex, _
 	return XDP_PASS;
 }
 
-/* Can the driver send the packet back out of the device that it came from? */
+/* Returns whether XDP_TX can be used: the packet leaves through its ingress device, and that device has DEVICE_TX. */
 static __always_inline bool xdp_can_tx(struct device *device, __u32 ifindex)
 {
 	return ifindex == device->ifindex && device->flags & DEVICE_TX;
 }
 
-/* The device is the one that the packet came from. */
+/* Returns the XDP action that sends the packet through the device ifindex. `device` is the ingress device. */
 static __always_inline int xdp_forward(struct device *device, __u32 ifindex)
 {
 	return xdp_can_tx(device, ifindex) ? XDP_TX : bpf_redirect(ifindex, 0);
 }
 
-/* Sends the packet, by tc where XDP cannot. */
+/*
+ * Sends the packet through the device ifindex, and returns the XDP action. Hands the packet to tc if it must be
+ * fragmented (`excess`), if its next hop is unresolved (resolve_idx), or if the egress device accepts no frames from
+ * XDP.
+ */
 static __always_inline int xdp_send(struct xdp_md *ctx, struct device *device, __u32 excess,
 				    __u32 ifindex, __u32 resolve_idx)
 {
@@ -170,7 +204,10 @@ static __always_inline int xdp_send(struct xdp_md *ctx, struct device *device, _
 	return xdp_forward(device, ifindex);
 }
 
-/* The same for a segment that may need a record, which only tc can send. */
+/*
+ * Like xdp_send(), but also hands the segment to tc if it needs a sync record, which only tc can send. A client's
+ * packet with NAT (SIDE_CLIENT) never needs one, because the record goes with the server's SYN-ACK.
+ */
 static __always_inline int xdp_send_with_record(struct xdp_md *ctx, struct device *device,
 						__u32 excess, __u32 ifindex, __u32 resolve_idx,
 						enum conn_side side)
@@ -182,15 +219,19 @@ static __always_inline int xdp_send_with_record(struct xdp_md *ctx, struct devic
 }
 
 /*
- * By how much the frame exceeds the MTU, for xdp_send(); 0: it fits. A tunnel's header may come in front of
- * both.
+ * Returns the frame's length minus the MTU, in bytes, or 0 if the packet needs no fragmentation. xdp_send() takes this
+ * difference instead of the MTU because it stays valid when a tunnel header is added: the header increases the frame's
+ * length and the permitted length alike.
  */
 static __always_inline __u32 xdp_excess_bytes(struct packet *pkt)
 {
 	return pkt->frag_mtu ? pkt->frame_bytes - pkt->frag_mtu : 0;
 }
 
-/* Turns a router's error about a tunnel's header into one to the client. 0: it is no such error. */
+/*
+ * Handles an ICMP error that a router has sent about a tunnel's outer header: turns it into an error about the inner
+ * packet, and sends that to the client. Returns the XDP action, or 0 if the packet is not such an error.
+ */
 __noinline int xdp_tunnel_error(struct xdp_md *ctx)
 {
 	struct bpf_fib_lookup *fib = fib_scratch();
@@ -217,7 +258,10 @@ __noinline int xdp_tunnel_error(struct xdp_md *ctx)
 						 : xdp_pass_to_tc(ctx, 0, fib->ifindex, 0, 0);
 }
 
-/* Addressed to the device itself? The device, or 0. */
+/*
+ * Returns the entry of the ingress device if the frame's destination MAC is that device's address, and NULL otherwise.
+ * XDP also sees frames that are meant for other hosts.
+ */
 static __always_inline struct device *xdp_addressed_device(struct xdp_md *ctx, void *data)
 {
 	__u32 ingress = ctx->ingress_ifindex;
@@ -225,11 +269,18 @@ static __always_inline struct device *xdp_addressed_device(struct xdp_md *ctx, v
 
 	if (!device || device->ifindex != ingress)
 		return NULL;
-	/* The frame begins with six bytes of it, which stand behind two others here. */
+	/*
+	 * Compare the addresses with one 64-bit load each. The MAC is the first six bytes of the frame, and the last
+	 * six of the eight bytes at device->flags.
+	 */
 	_Static_assert(__builtin_offsetof(struct device, mac) == 6, "the last six of eight bytes");
 	return (load_u64(data) << 16 ^ load_u64(&device->flags)) >> 16 ? NULL : device;
 }
 
+/*
+ * The SCTP part of xdp_nat_l4(). SCTP's checksum is a CRC32c that does not cover the IP addresses, so it changes only
+ * if the port does.
+ */
 static __always_inline void xdp_nat_sctp(struct packet *pkt)
 {
 	struct sctp_header *sctp = pkt->l4;
@@ -243,7 +294,10 @@ static __always_inline void xdp_nat_sctp(struct packet *pkt)
 	sctp->checksum = sctp_update_checksum(pkt, sctp->checksum);
 }
 
-/* Port and checksum above IP. */
+/*
+ * Completes a NAT rewrite whose IP address has already been replaced: writes pkt->new_port, and updates the transport
+ * checksum for the new address and port. An IPv4 UDP datagram without a checksum gets one.
+ */
 static __always_inline void xdp_nat_l4(struct packet *pkt)
 {
 	__u32 udp = pkt->protocol == IPPROTO_UDP;
@@ -261,7 +315,7 @@ static __always_inline void xdp_nat_l4(struct packet *pkt)
 	if (udp && *check == 0) {
 		ports[pkt->nat == NAT_SOURCE ? 0 : 1] = pkt->new_port;
 		bytes = udp_len_without_checksum(pkt);
-		OPTIMIZER_HIDE_VAR(offset); /* else clang subtracts pointers in 32 bits */
+		OPTIMIZER_HIDE_VAR(offset); /* Keeps clang from subtracting the pointers in 32 bits. */
 		if (bytes)
 			*check = udp_compute_checksum(pkt->ctx, offset, bytes, pkt->ip->saddr,
 						      pkt->ip->daddr);
@@ -270,7 +324,7 @@ static __always_inline void xdp_nat_l4(struct packet *pkt)
 	rewrite_port(pkt, ports, check);
 }
 
-/* --- for fast_path.h --- */
+/* --- The ctx_ functions that fast_path.h expects from the hook; tc_write.h describes them --- */
 
 static __always_inline __u32 ctx_frame_len(struct xdp_md *ctx)
 {
@@ -282,7 +336,7 @@ static __always_inline __u32 ctx_ingress_ifindex(struct xdp_md *ctx)
 	return ctx->ingress_ifindex;
 }
 
-/* A frame is one packet, whose checksum is complete. */
+/* At XDP a frame is always a single packet with a complete checksum, so this function and the next two are trivial. */
 static __always_inline __u32 ctx_gso_size(struct xdp_md *ctx)
 {
 	return 0;
@@ -302,7 +356,10 @@ static __always_inline void ctx_nat_l4(struct packet *pkt, int csum_complete)
 	rewrite_port(pkt, pkt->l4, pkt->l4 + (pkt->protocol == IPPROTO_UDP ? 6 : 16));
 }
 
-/* Both ends have other addresses and ports: corrects the checksum by how much sums have changed. */
+/*
+ * Updates the transport checksum after full NAT has replaced both addresses and both ports. addr_csum_diff is the
+ * change in the pseudo header, and port_csum_diff the change in the transport header.
+ */
 static __always_inline void ctx_fnat_update_csum(struct packet *pkt, __u64 addr_csum_diff,
 						 __u64 port_csum_diff, int csum_complete)
 {

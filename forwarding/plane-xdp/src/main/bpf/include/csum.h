@@ -1,5 +1,12 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
-/* RFC 1624: a checksum after a small change, without reading the rest. */
+/*
+ * csum: incremental updates of the Internet checksum of IPv4, TCP, UDP and ICMP (RFC 1624). Both the fast path and the
+ * slow path use them.
+ *
+ * When NAT replaces an address or a port, the new checksum follows from the old checksum and the old and new values, so
+ * the rest of the packet need not be read. A "csum_diff" is the one's complement difference of such a change, ~old +
+ * new. Several differences can be added up in 64 bits, and applied once with csum_apply_diff().
+ */
 #ifndef SLUICE_CSUM_H
 #define SLUICE_CSUM_H
 
@@ -9,9 +16,10 @@
 #include "types.h"
 
 /*
- * One hop less; the caller knows that the time to live is above 1. It is the first byte of a word
- * whose last two are the checksum, which grows by as much: one addition does both, unless the
- * checksum overflows.
+ * Decrements the TTL and updates the header checksum. The caller has checked that the TTL is above 1.
+ *
+ * The TTL is the first byte of a 32-bit word whose last two bytes are the checksum, and the checksum rises by as much
+ * as the TTL falls. A single addition therefore does both, unless the checksum overflows and needs a carry.
  */
 static __always_inline void ipv4_decrement_ttl(struct iphdr *ip)
 {
@@ -19,12 +27,15 @@ static __always_inline void ipv4_decrement_ttl(struct iphdr *ip)
 
 	if (unlikely(word >= 0xfffe0000)) {
 		word += 0x10000;
-		asm("" : "+r"(word)); /* else the compiler chooses between two sums, each time */
+		asm("" : "+r"(word)); /* Keeps the branch. Otherwise clang selects between two sums for every packet. */
 	}
 	*(__u32 *)&ip->ttl = word + 0xffff;
 }
 
-/* A checksum after a change of the sum by less than 2^48 (RFC 1624, equation 3). */
+/*
+ * Returns the checksum after the data that it covers has changed by csum_diff, which must be below 2^48 (RFC 1624,
+ * equation 3).
+ */
 static __always_inline __u16 csum_apply_diff(__u16 check, __u64 csum_diff)
 {
 	__u64 sum = (__u16)~check + csum_diff;
@@ -34,24 +45,25 @@ static __always_inline __u16 csum_apply_diff(__u16 check, __u64 csum_diff)
 	return ~(sum + (sum >> 16));
 }
 
-/* A checksum after one word of 16 bits was replaced. */
+/* Returns the checksum after the 16-bit word `from` was replaced with `to`. */
 static __always_inline __u16 csum_replace2(__u16 check, __u16 from, __u16 to)
 {
 	return csum_apply_diff(check, (__u64)(__u16)~from + to);
 }
 
-/* A checksum after an IPv4 address was replaced. */
+/* Returns the checksum after the 32-bit word `from`, such as an IPv4 address, was replaced with `to`. */
 static __always_inline __u16 csum_replace4(__u16 check, __u32 from, __u32 to)
 {
 	return csum_apply_diff(check, (__u64)(__u32)~from + to);
 }
 
+/* Returns the sum of the four words of an address, not yet folded. */
 static __always_inline __u64 csum_address(const struct address *a)
 {
 	return (__u64)a->word[0] + a->word[1] + a->word[2] + a->word[3];
 }
 
-/* By how much a sum grows when an IPv6 address is replaced: to minus from, not yet folded. */
+/* Returns the csum_diff for replacing the IPv6 address `from` with `to`, not yet folded. */
 static __always_inline __u64 csum_address_diff(const struct address *from, const struct address *to)
 {
 	__u64 sum = 0;
@@ -62,7 +74,7 @@ static __always_inline __u64 csum_address_diff(const struct address *from, const
 	return sum;
 }
 
-/* A sum in 32 bits. */
+/* Folds a 64-bit one's complement sum into 32 bits. */
 static __always_inline __u32 csum_fold32(__u64 sum)
 {
 	sum = (sum & 0xffffffff) + (sum >> 32);

@@ -1,8 +1,14 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * For a program that asks the stages what they would do, and must leave no trace: whatever they write to the
- * plane's tables is not written. Each of the kernel's atomics says what was there, as if it had succeeded.
- * Included before anything else of the plane.
+ * dry_run: compiles the slow path so that it changes none of the data plane's tables.
+ *
+ * The command `sluice which` shows which server a packet would get. To get the true result, sluice_which.bpf.c runs the
+ * real lookup and scheduling code on the live tables. That must not create a connection, move a scheduler's cursor or
+ * change a counter. This header therefore redefines the operations by which the code writes: WRITE_ONCE(), the atomics
+ * and bpf_map_update_elem() do nothing, but return what they would have returned on success. Code that writes in any
+ * other way must check DRY_RUN itself.
+ *
+ * This header must be included before all other headers of the data plane.
  */
 #ifndef SLUICE_DRY_RUN_H
 #define SLUICE_DRY_RUN_H
@@ -12,7 +18,10 @@
 
 #define DRY_RUN 1
 
-/* Else clang would no longer pass the value to the function that has nothing else to do with it. */
+/*
+ * Pretends to use a value whose write was removed. Otherwise clang would stop passing that value to a function that has
+ * no other use for it.
+ */
 #define KEEP_VALUE(value)                         \
 	({                                        \
 		__u64 value_ = (__u64)(value);    \
@@ -35,11 +44,13 @@ static __always_inline long dry_run_map_update(const void *value)
 #include "maps.h"
 
 /*
- * The entry that the packet ends, as a new connection from the same port does with an old one. It is still in its
- * table, and what is chosen after it must not see it.
+ * The connection entry that the simulated packet would have deleted, as a new connection does with an old one from the
+ * same client port. In a dry run the entry stays in its table, so the rest of the run must ignore it.
  */
 struct dry_run_deletion {
-	__u32 real_idx; /* 0: none */
+	/* The real server of the entry, or 0 if no entry was deleted. */
+	__u32 real_idx;
+	/* 1 if the entry counts as an active connection, 0 if as an inactive one. */
 	__u32 active;
 };
 
@@ -69,7 +80,10 @@ static __always_inline bool dry_run_has_deleted(void)
 	return e && e->real_idx;
 }
 
-/* Takes the entry out of its server's counts. */
+/*
+ * Subtracts the deleted entry from the local variables `connections` (active) and `others` (inactive), if it belongs to
+ * `server`.
+ */
 #define DRY_RUN_EXCLUDE_DELETED(server, connections, others)              \
 	({                                                                \
 		struct dry_run_deletion *e_ = dry_run_deletion_scratch(); \

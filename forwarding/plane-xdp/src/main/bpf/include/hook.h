@@ -1,5 +1,15 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
-/* Both hooks use this: the stages' programs and look-ups in the routing table. */
+/*
+ * hook: what the programs of both hooks (XDP and tc) have in common: the tables for tail calls, and the route lookup.
+ *
+ * The data plane is split into several BPF programs, because one program would exceed the limits of the verifier and of
+ * the BPF stack. The entry program (sluice_xdp or sluice_tc) contains the fast path. It hands all other packets to the
+ * slow path by a tail call, and the slow path in turn tail-calls the programs for ICMP, full NAT, the SYN proxy and so
+ * on. Each hook has its own array of programs, families_xdp or families_tc, which is indexed by the PROGRAM_ constants.
+ *
+ * The daemon loads a program and fills its slot only when a service needs it. A tail call to an empty slot fails, and
+ * the caller continues with its next statement.
+ */
 #ifndef SLUICE_HOOK_H
 #define SLUICE_HOOK_H
 
@@ -11,32 +21,53 @@
 #include "verdict.h"
 
 /*
- * The stages' programs in the hook's array. Each family has a program of its own, and so a stack of its
- * own; IPv4's passes on what it finds to be IPv6. Java enters them (Programs.java).
+ * The slots of the slow path and of the ICMP programs. Each address family has its own programs, and thus a whole BPF
+ * stack. The IPv4 slow path passes on a frame that turns out to be IPv6.
+ *
+ * From PROGRAM_FNAT_REQUEST on, all programs except PROGRAM_CLIENT_ADDR take two slots: the constant is that for IPv4,
+ * and the next one is for IPv6.
  */
 #define PROGRAM_IPV6 0
 #define PROGRAM_ICMP6 1
 #define PROGRAM_IPV4 2
 #define PROGRAM_ICMP 3
-#define PROGRAM_FAST_PATH 4 /* only at tc: the fast path, for sluice_send */
-#define PROGRAM_KERNEL_CT 5 /* where it is needed: datapath/conn/kernel_conntrack.h */
-#define PROGRAM_FNAT_REQUEST 6 /* full NAT, to a server: datapath/fnat/fnat.h; IPv6 has the next number */
-#define PROGRAM_FNAT_REPLY 8 /* and back; likewise */
-#define PROGRAM_CLIENT_ADDR 10 /* to a server that learns who its client is: datapath/client_addr/client_addr.h */
-#define PROGRAM_SYNPROXY_COOKIE 11 /* SYN proxy, of a client's SYN and first ACK: datapath/synproxy/synproxy.h; likewise */
-#define PROGRAM_SYNPROXY_CONNECT 13 /* and of what goes to a server that has not answered; likewise */
-#define PROGRAM_SYNPROXY_SYNACK 15 /* only at tc: and of its answer; likewise */
-#define PROGRAM_SYN_REPLAY 17 /* redispatch, of a withheld answer: hooks/syn_replay.h; likewise */
+/* The fast path, which sluice_send() tail-calls. Only at tc. */
+#define PROGRAM_FAST_PATH 4
+/*
+ * Looks the packet up in the kernel's conntrack, if the firewall makes that necessary
+ * (datapath/conn/kernel_conntrack.h).
+ */
+#define PROGRAM_KERNEL_CT 5
+/* Full NAT: rewrites the source of a request, and sends it to the server (datapath/fnat/fnat.h). */
+#define PROGRAM_FNAT_REQUEST 6
+/* Full NAT: rewrites a server's reply, and sends it to the client. */
+#define PROGRAM_FNAT_REPLY 8
+/* Adds the PROXY protocol header or the TOA option to a request (datapath/client_addr/client_addr.h). */
+#define PROGRAM_CLIENT_ADDR 10
+/* SYN proxy: handles a client's SYN and first ACK (datapath/synproxy/synproxy.h). */
+#define PROGRAM_SYNPROXY_COOKIE 11
+/* SYN proxy: turns a client's segment into a SYN to a server that has not responded yet. */
+#define PROGRAM_SYNPROXY_CONNECT 13
+/* SYN proxy: handles the server's SYN-ACK. Only at tc. */
+#define PROGRAM_SYNPROXY_SYNACK 15
+/* Redispatch: turns a server's withheld reset into the client's SYN (hooks/syn_replay.h). */
+#define PROGRAM_SYN_REPLAY 17
 #define PROGRAMS 19
 
-/* Is PROGRAM_SYNPROXY_COOKIE next? Before Linux 6.0 there are no cookies for it. */
+/*
+ * Returns whether the slow path's verdict sends the packet to PROGRAM_SYNPROXY_COOKIE. It never does in the build for
+ * kernels before Linux 6.0, which lack the helpers for SYN cookies.
+ */
 #ifdef SMALL_VALUES
 #define NEEDS_SYNPROXY(verdict) 0
 #else
 #define NEEDS_SYNPROXY(verdict) ((verdict) == VERDICT_PROXIED)
 #endif
 
-/* Reads a field of the context. Where paths join, clang may else keep its address, which the verifier refuses. */
+/*
+ * Reads a 32-bit field of the context with a single load. With plain C, clang may keep the field's address in a
+ * register where two code paths join, and the verifier rejects that.
+ */
 #define CTX_FIELD(ctx, field)                                                                 \
 	({                                                                                    \
 		__u64 field_;                                                                 \
@@ -57,7 +88,7 @@
 PROGRAM_ARRAY(families_xdp);
 PROGRAM_ARRAY(families_tc);
 
-/* The arguments of a routing look-up, zeroed. */
+/* Returns this CPU's zeroed struct bpf_fib_lookup for a route lookup. */
 static __always_inline struct bpf_fib_lookup *fib_scratch(void)
 {
 	struct bpf_fib_lookup *fib = SCRATCH(SCRATCH_FIB, struct bpf_fib_lookup);
@@ -68,8 +99,11 @@ static __always_inline struct bpf_fib_lookup *fib_scratch(void)
 }
 
 /*
- * Looks up where a packet is sent; returns BPF_FIB_LKUP_RET_…. The helper takes a stale neighbour without probing it,
- * so Java has the kernel do that for those that are marked here (UsedHops.java).
+ * Looks up the route and next hop for `fib`, and returns a BPF_FIB_LKUP_RET_ code.
+ *
+ * bpf_fib_lookup() uses a stale neighbor entry without probing it, so a changed MAC address would go unnoticed. This
+ * function therefore marks the next hop in `used_hops`, and the daemon makes the kernel probe the marked neighbors
+ * (UsedHops.java).
  */
 static __always_inline int fib_lookup_next_hop(void *ctx, struct bpf_fib_lookup *fib)
 {

@@ -1,14 +1,26 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
-/* load: counts the connections of a real server, and compares them with its thresholds. */
+/*
+ * load: counts the active and inactive connections of each real server, and marks a server as overloaded while it is at
+ * its connection limit (uthreshold and lthreshold in IPVS). The schedulers read the counts and skip overloaded servers.
+ *
+ * load_update() is called on both the fast path and the slow path, whenever a connection entry is created, is deleted,
+ * or changes between active and inactive. Normally it adds to the shared struct real_load with atomics.
+ *
+ * When several CPUs open many connections to one server, they would contend for that cache line. Each CPU then collects
+ * its changes in a per-CPU slot (include/percpu.h), and adds them to the shared counts once per clock tick. Such
+ * changes are called "pending".
+ */
 #ifndef SLUICE_LOAD_H
 #define SLUICE_LOAD_H
 
 #include "percpu.h"
 
-/* All processors together hold back at most this part of a server's upper threshold. */
+/* The pending changes of all CPUs together are at most a server's upper threshold divided by this number. */
 #define PENDING_LIMIT_DIVISOR 128
 
-/* The two counts in what a slot holds. */
+/*
+ * This function and the next extract the pending changes of the active and the inactive count from percpu_slot.pending.
+ */
 static __always_inline __s64 load_pending_active(__u64 pending)
 {
 	return (__s64)(pending << (64 - PERCPU_DELTA_SHIFT - PERCPU_INACTIVE_SHIFT)) >>
@@ -21,15 +33,22 @@ static __always_inline __s64 load_pending_inactive(__u64 pending)
 	       PERCPU_INACTIVE_SHIFT;
 }
 
-/* One processor may have passed on the end of a connection whose beginning another one still holds. */
+/*
+ * Returns `count`, or 0 if it is negative. A shared count can be negative for a moment: one CPU may have added the end
+ * of a connection whose start is still pending on another CPU.
+ */
 static __always_inline __u64 clamp_to_zero(__s64 count)
 {
 	__s64 sign = count >> 63;
 
-	asm("" : "+r"(sign)); /* else clang branches, and the verifier follows both ways for each server */
+	asm("" : "+r"(sign)); /* Otherwise clang emits a branch, and the verifier follows both sides for each server. */
 	return count & ~sign;
 }
 
+/*
+ * Adds to the server's shared counts. Sets `overloaded` if their sum has risen to the upper threshold, and clears it if
+ * the sum has fallen below the lower threshold.
+ */
 static __always_inline void load_add_shared(struct real_load *load, __s64 active, __s64 inactive)
 {
 	__s64 connections;
@@ -49,6 +68,10 @@ static __always_inline void load_add_shared(struct real_load *load, __s64 active
 		WRITE_ONCE(load->overloaded, 0);
 }
 
+/*
+ * Returns whether this CPU may keep a net change of `connections` pending, without making the server's upper threshold
+ * too inexact.
+ */
 static __always_inline bool load_may_defer(struct real_load *load, __s64 connections)
 {
 	__u64 upper = READ_ONCE(load->upper_threshold);
@@ -59,8 +82,12 @@ static __always_inline bool load_may_defer(struct real_load *load, __s64 connect
 }
 
 /*
- * Notes that this processor holds a change in this tick, and in `uses` how many do: each of them counts once in a
- * tick. cpu_count() may be far more, with few receive queues.
+ * Estimates how many CPUs currently have pending changes, and stores the result in `uses` of this CPU's slot
+ * PERCPU_SLOT_PENDING_CPUS. The least-connection schedulers need that number. cpu_count() would be far too high on a
+ * host with few receive queues.
+ *
+ * Each CPU with pending changes increments a shared counter, the `tick` field of that slot's busy_mark, once per tick.
+ * The counter's growth per tick is therefore the number of such CPUs.
  */
 static __always_inline void load_count_pending_cpu(void)
 {
@@ -78,7 +105,11 @@ static __always_inline void load_count_pending_cpu(void)
 	pcpu->tick = now;
 }
 
-/* load_update() where several processors open many connections. */
+/*
+ * The variant of load_update() for when several CPUs open many connections. Flushes what this CPU's slot still holds
+ * from an earlier tick. Then keeps the new change pending if the server's counts are busy, and otherwise adds it to the
+ * shared counts. Always returns 0.
+ */
 __noinline int load_update_multi_cpu(__u32 real_idx, int active, int inactive)
 {
 	__u64 flushed, pending;
@@ -110,7 +141,7 @@ __noinline int load_update_multi_cpu(__u32 real_idx, int active, int inactive)
 	return 0;
 }
 
-/* Changes a server's active and inactive connections, each by one at most. */
+/* Adds `active` and `inactive`, each of them -1, 0 or 1, to the server's connection counts. */
 static __always_inline void load_update(__u32 real_idx, int active, int inactive)
 {
 	struct real_load *load = TABLE_AT(loads, real_idx);

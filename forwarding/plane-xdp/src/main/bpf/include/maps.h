@@ -1,8 +1,18 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * Every map: key, value, who writes it. All arrays, so that a lookup is an addition; tables and those
- * with MMAPABLE are read and written by Java without system calls. Sizes here are the smallest; Java
- * sets the real ones before loading.
+ * maps: declares the BPF maps that hold the data plane's state, and the macros and functions that access them. Every
+ *       program of both hooks includes it. types.h has the keys and values. A few maps that only one feature uses are
+ *       declared in that feature's header.
+ *
+ * The maps are the interface between the BPF programs and "the daemon", sluice's Java process. The daemon writes the
+ * configuration: services, real servers and schedules. The programs write the connections and the counters. The comment
+ * on each map gives its index or key, its value, and who writes it.
+ *
+ * Most maps are arrays, so that a lookup is only an address calculation. The daemon maps the tables (DEFINE_TABLE) and
+ * the arrays with BPF_F_MMAPABLE into its own memory, and accesses them without system calls. The sizes in this file
+ * are minimums; the daemon sets the real sizes before it loads the programs.
+ *
+ * The names of pinned maps cannot change between versions, so some differ from the terms used in the code.
  */
 #ifndef SLUICE_MAPS_H
 #define SLUICE_MAPS_H
@@ -14,8 +24,9 @@
 #include "verdict.h"
 
 /*
- * 1 in sluice_which.bpf.c, whose stages only say what they would do: there nothing changes that others read. The
- * means for it are in include/dry_run.h; what writes without them looks at DRY_RUN.
+ * DRY_RUN is 1 only in sluice_which.bpf.c, which simulates a packet and must not change anything that other programs
+ * read. include/dry_run.h disables WRITE_ONCE() and the atomics there. Code that writes shared state in any other way
+ * must check DRY_RUN.
  */
 #ifndef DRY_RUN
 #define DRY_RUN 0
@@ -34,14 +45,17 @@
 	} name SEC(".maps")
 
 /*
- * A table has a power of two of entries, and TABLE_AT() leads to one of them. All of it is one value of a map:
- * its address is known when the program is loaded, and no index goes through memory, which each lookup in
- * an array of many values waits for. Before Linux 6.0 a value has 4 MB at most: there (SMALL_VALUES) a
- * table is such an array.
+ * A "table" is an array with a power of two of entries. TABLE_AT(table, index) returns a pointer to one of them.
+ *
+ * A whole table is a single map value, a global variable. Its address is then known at load time, and the index stays
+ * in a register. A lookup in an ordinary array map passes the index through memory, which delays every access.
+ *
+ * Before Linux 6.0 a map value is limited to 4 MB. The build for those kernels (SMALL_VALUES) uses an ordinary array
+ * map instead, whose lookup can return NULL. That is why callers check the result of TABLE_AT().
  */
 #ifdef SMALL_VALUES
 #define DEFINE_SIZED_TABLE(name, value_type, entries) ARRAY_MAP(name, value_type, entries, BPF_F_MMAPABLE)
-/* A function, so that all numbers have one place on the stack. */
+/* A function instead of a macro, so that all lookups share one stack slot for the index. */
 static __always_inline void *table_lookup(void *map, __u32 index)
 {
 	return bpf_map_lookup_elem(map, &index);
@@ -52,7 +66,7 @@ static __always_inline void *table_lookup(void *map, __u32 index)
 	struct {                                      \
 		value_type entry[entries];            \
 	} name SEC(".bss." #name)
-/* There is an entry behind each number, so that nobody has to look whether there is. */
+/* The result is never NULL. Declaring that lets clang remove the callers' NULL checks. */
 #define TABLE_AT_MASKED(table, index)                                             \
 	({                                                                        \
 		__typeof__(&table.entry[0]) entry_ =                              \
@@ -63,14 +77,18 @@ static __always_inline void *table_lookup(void *map, __u32 index)
 	})
 #endif
 
-/* TABLE_AT_MASKED is for numbers that have been cut to the table's size. */
+/*
+ * Returns a pointer to the entry at `index` modulo the table's size. TABLE_AT_MASKED() is for an index that is already
+ * within the table.
+ */
 #define TABLE_AT(table, index) TABLE_AT_MASKED(table, MASK_INDEX_##table(index))
 
 #define DEFINE_TABLE(name, value_type) DEFINE_SIZED_TABLE(name, value_type, 16)
 
 /*
- * Constants that Java sets before loading, in the instructions themselves, where reading a variable would
- * take two more each time: Java knows the places by these values (BpfSpec.withConstant).
+ * Load-time constants, mostly the index masks (size minus 1) of the tables. The values here are only placeholders.
+ * Before loading, the daemon finds the instructions that contain a placeholder and writes the real value into them
+ * (BpfSpec.withConstant). Reading a variable instead would cost two more instructions on every use.
  */
 #define SERVICE_MASK 0x5eed0001
 #define NAT_MASK 0x5eed0002
@@ -104,7 +122,7 @@ const __u32 client6_mask = CLIENT6_MASK;
 const __u32 embryo6_mask = EMBRYO6_MASK;
 const __u32 test_clock = TEST_CLOCK;
 const __u32 processor_mask = PROCESSOR_MASK;
-const __u32 traffic_row = TRAFFIC_ROW; /* bytes of the totals that a processor has */
+const __u32 traffic_row = TRAFFIC_ROW; /* The size of one CPU's row of `traffic`, in bytes. */
 const __u32 presence_mask = PRESENCE_MASK;
 const __u32 source_mask = SOURCE_MASK;
 const __u32 given_mask = GIVEN_MASK;
@@ -114,6 +132,7 @@ const __u32 lock_mask = LOCK_MASK;
 const __u32 own_mask = OWN_MASK;
 const __u32 way_flags_mask = WAY_FLAGS_MASK;
 
+/* Reads one of the constants above, in a way that keeps clang from calculating with its placeholder. */
 #define LOAD_TIME_CONST(constant)        \
 	({                               \
 		__u32 value_ = constant; \
@@ -121,7 +140,10 @@ const __u32 way_flags_mask = WAY_FLAGS_MASK;
 		value_;                  \
 	})
 
-/* The operation is one instruction with the constant in it. */
+/*
+ * MASK_INDEX() and MULTIPLY_CONST() each compile to one instruction that contains the placeholder, so that the daemon
+ * can replace it.
+ */
 #define MASK_INDEX(index, mask)                              \
 	({                                                   \
 		__u64 masked_ = (index);                     \
@@ -173,8 +195,12 @@ const __u32 way_flags_mask = WAY_FLAGS_MASK;
 	} name SEC(".maps")
 
 /*
- * Working memory for what the stack has no room for; a processor has one packet at a time. All users share one map,
- * as a program may refer to 64 at most (StackTest). Each load has its own, so it holds nothing for another program.
+ * "Scratch" is per-CPU working memory for structs that do not fit on the 512-byte BPF stack. One copy per CPU is
+ * enough, because a CPU processes one packet at a time. All users share one map, with a slot each, because a program
+ * may refer to at most 64 maps (StackTest checks that).
+ *
+ * Programs that are loaded separately get separate copies of this map, so it cannot carry data from one program to
+ * another.
  */
 enum scratch_slot {
 	SCRATCH_CONN_REQUEST,
@@ -193,10 +219,12 @@ enum scratch_slot {
 };
 
 struct scratch {
+	/* The memory of one slot. */
 	__u64 word[32];
 };
 PERCPU_MAP(scratch, struct scratch, SCRATCH_SLOTS);
 
+/* Returns this CPU's scratch slot as a pointer to `type`. The slot still holds what its last user left there. */
 #define SCRATCH(slot, type)                                            \
 	({                                                             \
 		_Static_assert(sizeof(type) <= sizeof(struct scratch), \
@@ -205,55 +233,77 @@ PERCPU_MAP(scratch, struct scratch, SCRATCH_SLOTS);
 		(type *)bpf_map_lookup_elem(&scratch, &slot_);         \
 	})
 
-/* bucket number -> four services; Java. Two buckets by two hashes; a power of two of them. */
+/*
+ * The hash table that maps a VIP, port and protocol to a service index. It has a power of two of buckets with four ways
+ * each. A key is in one of two buckets, which two hashes select. Written by the daemon.
+ */
 DEFINE_TABLE(service_table, struct service_bucket);
 
-/* bucket number -> four NAT servers, by which replies are recognised; Java. */
+/*
+ * A hash table like `service_table` that maps a NAT server's address, port and protocol to its index in `reals`.
+ * Replies are recognized by it. Written by the daemon.
+ */
 DEFINE_TABLE(nat_table, struct service_bucket);
 
-/* service number -> its rings; Java, but sched_ring.cursor which the picking programs count up. */
+/* The services, by service index. Written by the daemon, except for the schedulers' cursors and a few counters. */
 DEFINE_TABLE(services, struct service);
 
-/* service number -> its packets that were dropped, by verdict, and see stats_count_handshake(); programs, by atomics. */
+/*
+ * The dropped packets of one service. The table `drops` has one entry per service index, to which the programs add with
+ * atomics.
+ */
 struct drops {
+	/* The number of packets, by enum verdict. Two slots count something else: see stats_count_handshake(). */
 	__u64 packets[VERDICT_COUNT];
 };
 DEFINE_TABLE(drops, struct drops);
 
-/* line number -> 16 picks, that is numbers of reals; Java. */
+/*
+ * The server lists and hash tables of all schedulers, in lines of 16 indexes into `reals`. A struct sched_ring
+ * describes one service's range. Written by the daemon.
+ */
 DEFINE_TABLE(pool, struct pool_line);
 
-/* real number -> address and next hop; Java. */
+/* The real servers with their addresses and next hops, by real server index. Written by the daemon. */
 DEFINE_TABLE(reals, struct real);
 
-/* real number -> how its packets are wrapped; Java. */
+/* The tunnel settings, by real server index. Written by the daemon. */
 DEFINE_TABLE(tunnels, struct tunnel);
 
-/* real number -> connections now; programs and Java's sweep, by atomics. */
+/*
+ * The current connection counts, by real server index. Written with atomics by the programs and by the daemon's sweep,
+ * which expires connections.
+ */
 DEFINE_TABLE(loads, struct real_load);
 
-/* real number -> how its handshakes go; programs, and Java takes the counts. */
+/*
+ * The statistics on failing handshakes for redispatch, by real server index. Written by the programs; the daemon
+ * collects the counts.
+ */
 DEFINE_TABLE(streaks, struct handshake_stats);
 
-/* hash of a flow -> its handshake; programs. */
+/* The handshakes in progress that redispatch tracks, by flow hash. Written by the programs. */
 DEFINE_SIZED_TABLE(handshakes, struct handshake, HANDSHAKES);
 
-/* Words that wake Java: enum signal. One page of the largest size. */
+/*
+ * The ring buffer by which the programs wake the daemon. Each message is a 64-bit word: see enum signal. Its size is
+ * one page, on the architectures with the largest pages.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_RINGBUF);
 	__uint(max_entries, 65536);
 } signals SEC(".maps");
 
 /*
- * processor * (real_mask + 1) + real number -> totals; programs, each on its own processor. No
- * server has the number 0: there Java keeps the fast path's packets of servers that are gone.
+ * The packet and byte counters, at index CPU * (real_mask + 1) + real server index. Each CPU writes only its own row.
+ * No server has the index 0; the daemon keeps the fast-path packet count of deleted servers there.
  */
 DEFINE_SIZED_TABLE(traffic, struct traffic, 32);
 
-/* Which packets carry a firewall mark; Java. */
+/* The rules that assign packets to the services of firewall marks. Written by the daemon. */
 ARRAY_MAP(rules, struct mark_rule, MAX_MARK_RULES, BPF_F_MMAPABLE);
 
-/* lblc, lblcr: a destination's servers; programs. */
+/* Maps a destination address to its servers, for the schedulers lblc and lblcr. Written by the programs. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 16384);
@@ -261,7 +311,10 @@ struct {
 	__type(value, struct lblc_entry);
 } places SEC(".maps");
 
-/* key of a template -> the call it is of; programs. Only for those who list templates. */
+/*
+ * Maps the key of a persistence template to its SIP Call-ID. Written by the programs, and read only to list the
+ * templates.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 4096);
@@ -269,11 +322,17 @@ struct {
 	__type(value, struct sip_call_id);
 } calls SEC(".maps");
 
-/* 0 -> which packets are traced; Java, except the count. The newest TRACE_RECORDS of them; programs. */
+/*
+ * Packet tracing. Index 0 of `watches` holds the filter, which the daemon writes except for match_count. `sights` is a
+ * ring of the last TRACE_RECORDS matching packets, which the programs write.
+ */
 ARRAY_MAP(watches, struct trace_filter, 1, BPF_F_MMAPABLE);
 ARRAY_MAP(sights, struct trace_record, TRACE_RECORDS, BPF_F_MMAPABLE);
 
-/* 0 -> who gets records, and how many there have been; Java and programs. */
+/*
+ * Index 0 holds the recipients of sync records, and the count that limits their rate. Written by the daemon and the
+ * programs.
+ */
 ARRAY_MAP(recording, struct sync_state, 1, BPF_F_MMAPABLE);
 
 static __always_inline struct sync_state *sync_state_get(void)
@@ -283,13 +342,19 @@ static __always_inline struct sync_state *sync_state_get(void)
 	return bpf_map_lookup_elem(&recording, &zero);
 }
 
-/* hash of a flow without an entry -> when it was first seen; programs. */
+/*
+ * Maps the hash of a flow without a connection entry to the time of its first segment (datapath/sync/sync_wait.h).
+ * Written by the programs.
+ */
 ARRAY_MAP(sightings, struct first_seen_set, FIRST_SEEN_SETS, BPF_F_MMAPABLE);
 
-/* 0: IPv4, 1: IPv6 -> who is behind the default route; Java. */
+/* The clients that are reached by the default route. Index 0 is for IPv4, and 1 for IPv6. Written by the daemon. */
 ARRAY_MAP(default_routes, struct default_route, 2, BPF_F_MMAPABLE);
 
-/* A client's prefix of a service -> 1: it may come, 0: it may not; Java. */
+/*
+ * The access lists. Maps a service and a client prefix to 1 if those clients may connect, and to 0 if not. It also
+ * holds the lists TRUSTED_LISTS and DIRECTOR_MACS. Written by the daemon.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_LPM_TRIE);
 	__uint(max_entries, 65536);
@@ -298,7 +363,10 @@ struct {
 	__type(value, __u32);
 } access SEC(".maps");
 
-/* The same for blocked networks; Java. A trie of their own, so that they never take the room of an allow list. */
+/*
+ * The blocked client networks, with the same kind of key as `access`. They have their own trie, so that they can never
+ * use up the capacity that an allow list needs. Written by the daemon.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_LPM_TRIE);
 	__uint(max_entries, 65536);
@@ -307,23 +375,40 @@ struct {
 	__type(value, __u32);
 } blocks SEC(".maps");
 
-/* hash of a service and a client -> its token bucket; programs. */
+/*
+ * The token buckets that limit each client's new connections, by a hash of service and client. Written by the programs.
+ */
 ARRAY_MAP(client_buckets, struct token_bucket_set, TOKEN_BUCKET_SETS, BPF_F_MMAPABLE);
 
-/* verdict, or VERDICT_COUNT + event -> packets; programs. */
+/*
+ * The global packet counters. The index is an enum verdict, or VERDICT_COUNT + an enum event. Written by the programs.
+ */
 PERCPU_MAP(counters, __u64, VERDICT_COUNT + EVENT_COUNT);
 
-/* set number -> four connections; programs, and Java's sweep. A power of two of them. */
+/*
+ * The main connection table, by set index. It has a power of two of sets with four entries each. Written by the
+ * programs and by the daemon's sweep.
+ */
 DEFINE_TABLE(conns, struct conn_set);
 
-/* way / 64, and way / BLOCK_WAYS / 64 -> what has changed in conns; programs set bits, Java clears them. */
+/*
+ * Two levels of bitmaps that show connection sync which entries of `conns` have changed. An entry's position, set *
+ * WAYS + way, has a bit in way_flags[position / 64]. Its block has a bit in block_flags[position / BLOCK_WAYS / 64].
+ * The programs set bits, and the daemon clears them.
+ */
 DEFINE_TABLE(way_flags, struct way_flags);
 DEFINE_SIZED_TABLE(block_flags, __u64, BLOCK_WORDS);
 
-/* set number -> four connections that have only shown a SYN; programs, and Java's sweep. */
+/*
+ * The table of half-open ("embryonic") connections, by set index. It is separate from `conns`, so that a SYN flood
+ * cannot evict established connections. Written by the programs and by the daemon's sweep.
+ */
 DEFINE_TABLE(embryos, struct conn_set);
 
-/* datagram -> where its first fragment went; programs. */
+/*
+ * The map `fragments` leads from a fragmented datagram to the server that got its first fragment. Written by the
+ * programs.
+ */
 #define MAX_FRAG_ENTRIES 16384
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
@@ -332,56 +417,85 @@ struct {
 	__type(value, struct frag_entry);
 } fragments SEC(".maps");
 
-/* set number -> the IPv6 clients of its connections; who has locked the key. Small until a service needs them. */
+/*
+ * The full client addresses of the IPv6 entries in `conns` and `embryos`, at the same set and way. Written by the
+ * program that has locked the entry's key. Both tables stay small until a service needs them.
+ */
 DEFINE_TABLE(clients6, struct client_set);
 DEFINE_TABLE(embryos6, struct client_set);
 
-/* hash of a connection's key -> 1 while somebody opens it; programs. */
+/* The spinlocks that keep two CPUs from opening the same connection, by flow hash. Written by the programs. */
 DEFINE_TABLE(locks, struct conn_lock);
 
-/* processor * PERCPU_SLOTS + slot -> include/percpu.h; programs, each on its own processor, and Java. */
+/*
+ * The per-CPU slots of include/percpu.h, at index CPU * PERCPU_SLOTS + slot. Each CPU writes only its own slots, and
+ * the daemon collects their pending counts.
+ */
 DEFINE_TABLE(owns, struct percpu_slot);
 
-/* slot -> the same; programs. */
+/* For each slot of include/percpu.h, the CPU that has last used it heavily. Written by the programs. */
 DEFINE_SIZED_TABLE(busy_marks, struct busy_mark, PERCPU_SLOTS);
 
-/* Full NAT; these are small until a server needs it. Real number -> what it sees of its clients; Java, but next. */
+/*
+ * The full NAT settings, by real server index. Written by the daemon, except for port_cursor and two flags. This and
+ * the next four tables stay small until a server uses full NAT.
+ */
 DEFINE_TABLE(sources, struct fnat_source);
 
-/* Set number -> the ports of its connections; who has locked their keys. */
+/*
+ * The local ports of the entries in `conns` and `embryos`, at the same set and way. Requests use them. Written by the
+ * program that holds the connection's lock.
+ */
 DEFINE_TABLE(given_ports, struct conn_lport_set);
 DEFINE_TABLE(given_embryos, struct conn_lport_set);
 
-/* Hash of server and local address, plus the port -> whose it is; programs. */
+/*
+ * Maps a local port back to its client, for replies. The index is a hash of the server and the local address, plus the
+ * port number (lport_slot()). Written by the programs.
+ */
 DEFINE_TABLE(local_ports, struct local_port);
 
-/* The same number -> what the SYN proxy needs of it; programs. */
+/* The SYN proxy's state of a connection, at the same index as in `local_ports`. Written by the programs. */
 DEFINE_TABLE(proxied_ports, struct synproxy_port);
 
-/* Number -> an address of ours that servers see; Java. */
+/* The local addresses, which full NAT uses as source addresses toward the servers. Written by the daemon. */
 DEFINE_SIZED_TABLE(local_addresses, struct address, MAX_LOCAL_ADDRS);
 
-/* hash of a next hop -> 1: something was sent to it; programs (include/hook.h), and Java clears it. */
+/*
+ * 1 for each next hop to which a packet was routed, by a hash of its address and device. fib_lookup_next_hop() sets an
+ * entry, and the daemon clears it.
+ */
 DEFINE_SIZED_TABLE(used_hops, __u64, USED_HOPS);
 
-/* ifindex % DEVICES -> the device's MAC; Java. */
+/*
+ * The network devices with their MAC addresses and flags, at index ifindex % DEVICES. Written by the daemon, except for
+ * a few status fields.
+ */
 DEFINE_SIZED_TABLE(devices, struct device, DEVICES);
 
 /*
- * 0 -> lines of text that say how to read connections from the other maps; Java (TableDescription.java).
- * Every later version reads it, so the map's name, shape and pin never change.
+ * The table description, at index 0 of the map `portrait`. It lets a later version of sluice read the connections from
+ * this plane's maps. Written by the daemon (TableDescription.java). Every later version reads this map, so its name,
+ * shape and pin must never change.
  */
 struct table_description {
+	/* Lines of text with the offsets and sizes of the other maps' fields. */
 	char text[4096];
 };
 ARRAY_MAP(portrait, struct table_description, 1, BPF_F_MMAPABLE);
 
-/* One global instead of a map with one entry: reading it costs a load. Java. */
+/*
+ * The global settings. This is a variable instead of a map with one entry, so that reading a field costs a single load.
+ * Written by the daemon, except for a few status fields.
+ */
 volatile struct config config SEC(".data.config");
 
 #define READ_ONCE(x) (*(volatile __typeof__(x) *)&(x))
 
-/* So many processors have rows of their own: at least those that were online when the tables were made. */
+/*
+ * Returns the number of CPUs that have their own rows in `traffic` and `owns`. It covers at least the CPUs that were
+ * online when the tables were created.
+ */
 static __always_inline __u32 cpu_count(void)
 {
 	return LOAD_TIME_CONST(processor_mask) + 1;
@@ -389,19 +503,22 @@ static __always_inline __u32 cpu_count(void)
 
 static __always_inline __u64 cpu_current(void)
 {
-	/* The helper as it is, without the conversion to 32 bits. */
+	/* Call the helper with a 64-bit return type, which saves the conversion to 32 bits. */
 	__u64 (*get_cpu)(void) = (void *)BPF_FUNC_get_smp_processor_id;
 
 	return get_cpu();
 }
 
-/* Processors that were added later share one more row of the totals, by atomics, and have no slots in `owns`. */
+/*
+ * Returns whether the CPU was added after the tables were created. All such CPUs share one extra row of `traffic`,
+ * which they update with atomics, and have no slots in `owns`.
+ */
 static __always_inline bool cpu_is_hot_plugged(__u32 cpu)
 {
 	return __builtin_expect(cpu > LOAD_TIME_CONST(processor_mask), 0);
 }
 
-/* The beginning of a row of the totals: in bytes, or in entries of an array. */
+/* Returns the offset of a row in `traffic`: in bytes, or in entries with SMALL_VALUES. */
 static __always_inline __u64 stats_row_offset(__u64 row)
 {
 #ifdef SMALL_VALUES
@@ -424,11 +541,17 @@ static __always_inline struct traffic *stats_traffic_at(__u64 row, __u64 index)
 }
 #endif
 
-/* In these two, number is cut to the table's size. */
+/*
+ * These two macros return a server's counters in a CPU's own row, and in the row of the hot-plugged CPUs. `index` must
+ * already be masked to the size of `reals`.
+ */
 #define PERCPU_TRAFFIC(cpu, index) stats_traffic_at(stats_row_offset(MASK_INDEX(cpu, PROCESSOR_MASK)), index)
 #define SHARED_TRAFFIC(index) stats_traffic_at(stats_row_offset(cpu_count()), index)
 
-/* Adds a packet to two fields of a server's totals; 0: there are none. */
+/*
+ * Adds 1 to the field `packets` and `length` to the field `bytes` of a server's struct traffic. Evaluates to 0 if the
+ * lookup fails.
+ */
 #define STATS_ADD_PACKET(index, packets, bytes, length)                             \
 	({                                                                          \
 		__u64 cpu_ = cpu_current();                                         \
@@ -449,25 +572,28 @@ static __always_inline struct traffic *stats_traffic_at(__u64 row, __u64 index)
 		total_ != NULL;                                                     \
 	})
 
-/* Counts a packet on the fast path. real_idx: cut to the table's size. */
+/*
+ * Counts a packet that the fast path sends to a server. real_idx must already be masked to the size of `reals`. Returns
+ * false if the lookup fails.
+ */
 static __always_inline bool stats_count_fast_packet(__u64 real_idx, __u64 length)
 {
 	return STATS_ADD_PACKET(real_idx, fast_packets, bytes, length);
 }
 
-/* Counts any other packet to a server. */
+/* Counts any other packet to a server. Returns false if the lookup fails. */
 static __always_inline bool stats_count_in(__u32 real_idx, __u64 length)
 {
 	return STATS_ADD_PACKET(MASK_INDEX_reals(real_idx), packets, bytes, length);
 }
 
-/* Counts a packet from a server. */
+/* Counts a reply from a server. Returns false if the lookup fails. */
 static __always_inline bool stats_count_out(__u32 real_idx, __u64 length)
 {
 	return STATS_ADD_PACKET(MASK_INDEX_reals(real_idx), out_packets, out_bytes, length);
 }
 
-/* Counts a connection to a server; returns how many this processor's row has. */
+/* Counts a new connection to a server. Returns the server's number of connections in this CPU's row. */
 static __always_inline __u64 stats_count_connection(__u32 real_idx)
 {
 	__u64 cpu = cpu_current();
@@ -481,6 +607,7 @@ static __always_inline __u64 stats_count_connection(__u32 real_idx)
 	return total ? ++total->connections : 0;
 }
 
+/* Increments a global counter. `index` is normally an enum verdict. */
 static __always_inline void stats_count(__u32 index)
 {
 	__u64 *n = bpf_map_lookup_elem(&counters, &index);
@@ -498,7 +625,10 @@ static __always_inline void stats_count_event(enum event event)
 #define WRITE_ONCE(x, v) (*(volatile __typeof__(x) *)&(x) = (v))
 #endif
 
-/* A write takes the cache line from all other processors, even if it changes nothing. */
+/*
+ * Writes v only if x has another value. Any write takes the cache line away from all other CPUs, even if it changes
+ * nothing.
+ */
 #define WRITE_IF_CHANGED(x, v)            \
 	({                                \
 		if (READ_ONCE(x) != (v))  \

@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * memory_order: how processors see each other's writes, and Java's, in the order that a table needs. x86-64 reads in the
- * order of the program, and writes in it, so there nothing of this takes an instruction. arm64 does neither. It has
- * programs of its own (WEAK_ORDER), in which
- *   a read waits for another one, as its address depends on what that one found: ADDR_DEP
- *   a write by which others go is an exchange, which waits for all reads and writes before it: STORE_RELEASE
- *   a second look waits for the first one: ORDER_BARRIER
- * What one word says by itself needs none of it: a weight, a count, a hint. src/test/litmus has each place where
- * two have to fit together, and MemoryOrderTest checks them. BPF's own acquiring reads are too new to rely on.
+ * memory_order: the barriers that let a program read a table without a lock, while other CPUs or the daemon change it.
+ *
+ * Example: a writer fills in a connection entry, and stores the key last. A reader that sees the key must also see the
+ * rest of the entry. x86-64 keeps loads in program order and stores in program order, so there these macros add no
+ * instruction. arm64 may reorder both. Its programs are compiled separately, with WEAK_ORDER, and then the macros have
+ * these effects:
+ *
+ * - ADDR_DEP(ptr, loaded) orders two loads, by making the address of the second depend on the value of the first.
+ * - STORE_RELEASE(x, v) publishes data. It is an atomic exchange, which waits for all earlier loads and stores.
+ * - ORDER_BARRIER() is a full barrier, which for example makes a repeated lookup wait for the first one.
+ *
+ * A word that is meaningful by itself, such as a weight, a count or a hint, needs none of them. src/test/litmus has a
+ * model of each place where two words must be consistent, and MemoryOrderTest checks the models. BPF's own load-acquire
+ * instructions are too new to rely on.
  */
 #ifndef SLUICE_MEMORY_ORDER_H
 #define SLUICE_MEMORY_ORDER_H
@@ -15,9 +21,11 @@
 #ifdef WEAK_ORDER
 
 /*
- * The pointer, for reads behind that of `loaded`. A value that was compared for equality has to be read again: the
- * compiler might take what it was equal to, which nobody waits for. As both reads are of the same place,
- * the second never finds anything older.
+ * Returns ptr, such that loads through the result are ordered after the load that produced `loaded`.
+ *
+ * If that value was compared for equality, the caller must read it again for `loaded`. Otherwise the compiler may
+ * substitute the value that it was compared with, which removes the dependency. The second read is safe: it is of the
+ * same location, and so never returns an older value than the first.
  */
 #define ADDR_DEP(ptr, loaded)                                                  \
 	({                                                                     \

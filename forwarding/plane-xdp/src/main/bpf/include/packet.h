@@ -1,6 +1,14 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * The packet as the stages pass it on: each fills in what the next ones read.
+ * packet: struct packet, the working state of the packet that a program is processing, and a few helpers for the
+ * verifier.
+ *
+ * A program creates a struct packet on its stack, and passes it through the steps of the slow path
+ * (datapath/packet/pipeline.h): parse the headers, find the service, find the connection and its real server, and
+ * rewrite the packet. Each step fills in the fields that later steps read. The hook (XDP or tc) then completes the
+ * rewrite and sends the packet. The fast path uses the same struct, but sets only the fields that it needs.
+ *
+ * Addresses and ports are in network byte order.
  */
 #ifndef SLUICE_PACKET_H
 #define SLUICE_PACKET_H
@@ -15,20 +23,28 @@
 
 #include "types.h"
 
-/* TCP events of the connection table, in order of precedence. */
+/*
+ * The input that a packet gives to the TCP state machine. If several flags are set, the first matching constant
+ * applies. EV_NONE stands for a packet with none of these flags.
+ */
 enum tcp_event {
 	EV_RST = 0,
 	EV_SYN = 1,
 	EV_FIN = 2,
 	EV_ACK = 3,
 	EV_NONE = 4,
-	EV_IPSEC = 5, /* AH, ESP: belongs to the key exchange's connection, and opens none */
+	/* An AH or ESP packet. It follows the connection of the key exchange, and never opens a connection itself. */
+	EV_IPSEC = 5,
 };
 
-/* SCTP events: the first chunk. All are above TCP's. */
+/*
+ * The input that a packet gives to the SCTP state machine: the type of its first chunk. All values are above those of
+ * enum tcp_event, so one field can hold either kind.
+ */
 enum sctp_event {
 	EV_SCTP = 16,
-	EV_DATA = EV_SCTP, /* and chunks treated alike */
+	/* A DATA chunk, or another chunk that is treated the same, such as a heartbeat. */
+	EV_DATA = EV_SCTP,
 	EV_INIT,
 	EV_INIT_ACK,
 	EV_ABORT,
@@ -40,65 +56,106 @@ enum sctp_event {
 	EV_SHUTDOWN_COMPLETE,
 };
 
-/* Does the protocol have connection states? UDP has not. */
+/* Returns whether the protocol has a connection state machine. TCP and SCTP do, and UDP does not. */
 static __always_inline bool proto_has_states(__u8 protocol)
 {
 	return protocol != IPPROTO_UDP;
 }
 
 struct packet {
-	void *ctx; /* the hook's */
+	/* The hook's context: a struct xdp_md or a struct __sk_buff. The hook sets the fields from here to gso_size. */
+	void *ctx;
+	/* The start of the frame. */
 	void *data;
+	/* The end of the part that can be accessed directly. */
 	void *data_end;
-	__u32 frame_bytes; /* the whole frame, including what is not between data and data_end */
-	__u32 ingress;	   /* the device's index */
-	__u32 gso_size; /* segmentation offload: payload bytes of each packet; 0: this is one packet */
-	__u32 header_len;	   /* bytes from IP's header to there */
+	/* The length of the whole frame in bytes, including any part beyond data_end. */
+	__u32 frame_bytes;
+	/* The ifindex of the device on which the packet arrived. */
+	__u32 ingress;
+	/* For a GSO frame, which holds several packets: the payload of each, in bytes. Otherwise 0. */
+	__u32 gso_size;
+	/* The combined length of the IP and transport headers, in bytes. Set by the parser. */
+	__u32 header_len;
 
-	/* parse */
+	/* The Ethernet header. The parser sets the fields from here to next_header, except for `family`. */
 	struct ethhdr *eth;
-	__u32 family; /* known where a program is compiled: each family has its own */
-	struct iphdr *ip;    /* where family is FAMILY_IPV4 */
-	struct ipv6hdr *ip6; /* where it is FAMILY_IPV6 */
+	/* FAMILY_IPV4 or FAMILY_IPV6. It is a compile-time constant, because each family has its own programs. */
+	__u32 family;
+	/* The IP header, valid only with FAMILY_IPV4. */
+	struct iphdr *ip;
+	/* The IP header, valid only with FAMILY_IPV6. */
+	struct ipv6hdr *ip6;
+	/* The TCP, UDP or SCTP header. */
 	void *l4;
+	/* The transport header's source port. */
 	__u16 source_port;
+	/* The transport header's destination port. */
 	__u16 destination_port;
+	/* The transport protocol, such as IPPROTO_TCP. */
 	__u8 protocol;
+	/* An enum tcp_event or enum sctp_event. */
 	__u8 event;
-	__u8 is_syn_ack; /* a SYN with an ACK */
-	__u32 ip_bytes; /* of the datagram with its header */
-	__u32 frag_id;	  /* IPv6: what its fragments have in common; 0: it is whole */
-	__u8 next_header; /* IPv6: behind the fragment header */
+	/* 1 if both SYN and ACK are set. `event` is then EV_SYN. */
+	__u8 is_syn_ack;
+	/* The length of the IP packet including its header, in bytes. */
+	__u32 ip_bytes;
+	/* IPv6 only: the identification from the Fragment header, or 0 if the packet is not a fragment. */
+	__u32 frag_id;
+	/* IPv6 only: the protocol that follows the Fragment header. */
+	__u8 next_header;
 
-	/* service */
+	/* The index into `services`, or 0. The service lookup sets this field and the next. */
 	__u32 service_idx;
-	__u8 keep_port; /* the service has many ports: keep the packet's */
+	/* 1 if the service matches many ports, so that NAT must keep the packet's destination port. */
+	__u8 keep_port;
 
-	/* connection */
+	/* The packet's real server. The connection lookup sets this field and the next. */
 	struct real *real;
+	/* The index of `real` in `reals`. */
 	__u32 real_idx;
+	/* The next hop toward the server. The rewrite step sets the fields from here on, except for nat_real_idx. */
 	struct next_hop *hop;
 	union {
-		__u32 mtu;	  /* of the next hop; 0: send no ICMP error */
-		__u32 nat_real_idx; /* of VERDICT_UNSOLICITED: who sent the packet */
+		/* The MTU of the next hop, in bytes. With VERDICT_TOO_BIG, 0 means that no ICMP error is sent. */
+		__u32 mtu;
+		/* With VERDICT_UNSOLICITED: the index of the NAT server that sent the packet. */
+		__u32 nat_real_idx;
 	};
-	__u32 frag_mtu; /* send as fragments of at most so many bytes; 0: whole */
+	/* If not 0, the hook must send the packet in fragments of at most this many bytes. */
+	__u32 frag_mtu;
 
-	/* rewrite: what the hook has to do to the ports and the checksum above them */
-	__u32 old_address; /* IPv4 */
+	/*
+	 * The rewrite step changes only the IP header. The remaining fields describe what the hook must still do to the
+	 * port and the transport checksum.
+	 *
+	 * IPv4 only: the address that NAT has replaced.
+	 */
+	__u32 old_address;
+	/* IPv4 only: the address that replaces it. */
 	__u32 new_address;
-	struct address *new_address6; /* IPv6: the new address; not changed by the hook */
-	__u64 csum_diff; /* by how much the new address changes a sum; not folded */
+	/* IPv6 only: the new address. The hook does not change it. */
+	struct address *new_address6;
+	/* The checksum difference that the new address causes, not yet folded. */
+	__u64 csum_diff;
+	/* The port to be replaced. */
 	__u16 old_port;
+	/* The port that replaces it. */
 	__u16 new_port;
-	__u64 nat;   /* NAT_NONE, …; 64 bits, as the verifier remembers no shorter ones */
+	/* An enum nat_kind. It has 64 bits, because the verifier does not track the values of smaller stack slots. */
+	__u64 nat;
 };
 
+/* The kind of rewrite that the hook must complete. */
 enum nat_kind {
+	/* Nothing is left to do, as with direct routing. */
 	NAT_NONE = 0,
+	/* The destination is replaced, as for a request to a NAT server. */
 	NAT_DESTINATION = 1,
+	/* The source is replaced, as for a NAT server's reply. */
 	NAT_SOURCE = 2,
-	NAT_TUNNEL = 3, /* a header in front instead */
+	/* No address changes, but the hook adds a tunnel header. */
+	NAT_TUNNEL = 3,
 };
 
 static __always_inline bool pkt_is_ipv6(struct packet *pkt)
@@ -111,7 +168,7 @@ static __always_inline __u8 *pkt_ttl(struct packet *pkt)
 	return pkt_is_ipv6(pkt) ? &pkt->ip6->hop_limit : &pkt->ip->ttl;
 }
 
-/* Sets fields that the verifier might otherwise see as read before written. */
+/* Zeroes the fields that the verifier might otherwise consider to be read before they are written. */
 static __always_inline void pkt_init(struct packet *pkt)
 {
 	pkt->l4 = NULL;
@@ -136,14 +193,17 @@ static __always_inline void pkt_init(struct packet *pkt)
 }
 
 /*
- * Keeps the compiler from turning arithmetic back into branches, which the verifier would follow
- * one by one.
+ * Hides the value of x from the optimizer. One use is to keep clang from turning branch-free arithmetic back into
+ * branches, each of which the verifier would have to follow.
  */
 #define OPTIMIZER_HIDE_VAR(x) asm volatile("" : "+r"(x))
 
 /*
- * The length, or 0 where it is more than that. One less is compared: before Linux 6.8 the verifier does not see
- * that what is not 0 is at least 1, as the length of a copy has to be.
+ * Returns `length` if it is between 1 and max_len, and 0 otherwise, in a form that the verifier accepts as the size of
+ * a copy.
+ *
+ * The comparison uses length - 1, because before Linux 6.8 the verifier does not conclude that a nonzero value is at
+ * least 1.
  */
 static __always_inline __u64 verifier_bound_length(__u64 length, __u64 max_len)
 {
@@ -155,7 +215,10 @@ static __always_inline __u64 verifier_bound_length(__u64 length, __u64 max_len)
 	return length + 1;
 }
 
-/* 0, but unknown to the verifier, which would otherwise check the following code once for each value. */
+/*
+ * Returns 0, as a value that the verifier does not know. Adding it to a variable makes the verifier forget the
+ * variable's exact value, so that it checks the following code once instead of once per value.
+ */
 static __always_inline __u64 verifier_opaque_zero(__u64 any)
 {
 	__u64 same = any;
@@ -164,7 +227,10 @@ static __always_inline __u64 verifier_opaque_zero(__u64 any)
 	return any;
 }
 
-/* Moves the cursor over a header of this many bytes; 0 when the frame ends before. */
+/*
+ * Returns the header of `bytes` bytes at *cursor, and advances the cursor past it. Returns NULL if the frame ends
+ * before the header does.
+ */
 static __always_inline void *pkt_pull_header(void **cursor, void *end, __u32 bytes)
 {
 	void *header = *cursor;

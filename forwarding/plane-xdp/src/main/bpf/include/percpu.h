@@ -1,21 +1,36 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * percpu: keeps processors from writing the same cache line for each packet (docs/development/plane.md#many-cores).
+ * percpu: keeps many CPUs from contending for the cache line of a shared counter or cursor
+ * (docs/development/plane.md#many-cores). The schedulers, the connection counts, the drop counters, the rate limits and
+ * the port allocator use it, on both the fast path and the slow path.
  *
- * A processor writes a shared counter or cursor directly, which is exact, unless the value is busy: it and another
- * processor each use it PERCPU_BUSY_USES times in every clock tick. Then it moves a cursor of its own, or holds its changes
- * back until its next tick. Java collects what an idle processor still holds (HeldCounts.java).
+ * Example: every new connection advances its service's round-robin cursor. At a low rate a shared cursor is cheap and
+ * exact. In a SYN flood on 32 CPUs, the CPUs would spend most of their time waiting for it. So the code switches
+ * between two modes:
  *
- * Several values have the same slot. The first in a tick gets it, and the others are written directly.
+ * - Normally a CPU updates the shared value directly.
+ * - A value is "busy" while at least two CPUs each use it PERCPU_BUSY_USES times in every clock tick (jiffy). A CPU
+ *   then works in its own struct percpu_slot. It advances a private cursor, or keeps its changes to a counter pending
+ *   and flushes them in its next tick. The daemon collects what is left pending on a CPU that has become idle
+ *   (HeldCounts.java).
+ *
+ * A caller gets its slot with percpu_acquire(), which also measures the use, and chooses the mode with
+ * percpu_is_busy(). Several values map to the same slot. The first to be used in a tick owns the slot for that tick,
+ * and the others are updated directly.
  */
 #ifndef SLUICE_PERCPU_H
 #define SLUICE_PERCPU_H
 
 #include "maps.h"
 
+/* The uses per tick from which a CPU counts as a heavy user of a value. */
 #define PERCPU_BUSY_USES 32
-/* So often a processor has to find the mark of another one: a single flow of packets may move between them. */
+/*
+ * How often a CPU must find another CPU's busy_mark before the value counts as busy. Once is not enough, because a
+ * single stream of packets may move from one CPU to another.
+ */
 #define PERCPU_BUSY_CONTENTION 4
+/* Selects the ID in percpu_slot.pending. */
 #define PERCPU_ID_MASK ((1U << PERCPU_DELTA_SHIFT) - 1)
 
 static __always_inline struct percpu_slot *percpu_slot_at(__u32 cpu, __u32 slot_idx)
@@ -23,18 +38,25 @@ static __always_inline struct percpu_slot *percpu_slot_at(__u32 cpu, __u32 slot_
 	return TABLE_AT(owns, cpu * PERCPU_SLOTS + slot_idx);
 }
 
-/* The kernel's clock also in tests: it measures the load on processors, not the age of connections. */
+/*
+ * Returns the current tick, in jiffies. Unlike clock_now(), it uses the kernel's clock even in tests, because it
+ * measures the load on CPUs and not the age of connections.
+ */
 static __always_inline __u32 percpu_tick(void)
 {
 	return bpf_jiffies64();
 }
 
+/* Returns whether the caller should work in this slot instead of on the shared value. pcpu may be NULL. */
 static __always_inline bool percpu_is_busy(struct percpu_slot *pcpu)
 {
 	return pcpu && pcpu->contention >= PERCPU_BUSY_CONTENTION;
 }
 
-/* Shows other processors that this one uses the slot's value a lot, and looks whether one of them does. */
+/*
+ * Publishes that this CPU uses the slot's value heavily. If another CPU has published the same within one tick, counts
+ * that as contention.
+ */
 static __always_inline void percpu_mark_busy(struct percpu_slot *pcpu, __u32 slot_idx)
 {
 	struct busy_mark *mark = TABLE_AT(busy_marks, slot_idx);
@@ -50,8 +72,11 @@ static __always_inline void percpu_mark_busy(struct percpu_slot *pcpu, __u32 slo
 }
 
 /*
- * This processor's slot for the value with this number; 0: another value has it. *due: what the slot held from an
- * earlier tick, as in percpu_slot.pending. The caller has to pass that on.
+ * Returns this CPU's slot slot_idx for the value `id`, and counts one use. Returns NULL if another value owns the slot
+ * in this tick, if the CPU has no slots, or in a dry run.
+ *
+ * The first call in a tick empties the slot, and stores the old percpu_slot.pending in *flushed. The caller must add
+ * that amount to the shared value whose ID it carries, which may differ from `id`. On other calls *flushed is 0.
  */
 static __always_inline struct percpu_slot *percpu_acquire(__u32 slot_idx, __u32 id, __u64 *flushed)
 {
@@ -81,7 +106,7 @@ static __always_inline struct percpu_slot *percpu_acquire(__u32 slot_idx, __u32 
 	return pcpu;
 }
 
-/* The same for a cursor, of which nothing is ever due. */
+/* Like percpu_acquire(), for a cursor, which never has anything to flush. */
 static __always_inline struct percpu_slot *percpu_acquire_cursor(__u32 slot_idx, __u32 id)
 {
 	__u64 flushed;
@@ -90,8 +115,11 @@ static __always_inline struct percpu_slot *percpu_acquire_cursor(__u32 slot_idx,
 }
 
 /*
- * Called for each PERCPU_BUSY_USES-th connection that this processor opens to a server. While it does that alone, it does not
- * look for its slots of servers and schedulers, which would make a SYN a tenth slower.
+ * Sets config.multi_cpu if another CPU has called this function in the same tick. It is called for every
+ * PERCPU_BUSY_USES-th connection that this CPU opens to a server. Always returns 0.
+ *
+ * While the flag is clear, the connection counts and the schedulers skip their per-CPU slots. Looking those up would
+ * make a SYN about 10% slower.
  */
 __noinline int percpu_detect_multi_cpu(void)
 {
@@ -112,14 +140,18 @@ static __always_inline bool percpu_is_single_cpu(void)
 	return !READ_ONCE(config.multi_cpu);
 }
 
+/* Returns the signed amount in a value of percpu_slot.pending. */
 static __always_inline __s64 percpu_pending_delta(__u64 pending)
 {
 	return (__s64)pending >> PERCPU_DELTA_SHIFT;
 }
 
 /*
- * Adds to what the slot was seen to hold; 0: it has changed since. Java may have collected it, or a packet may have
- * interrupted a program that Java runs.
+ * Adds `delta` to the slot's pending amount by compare-and-swap. `pending` is the value that the caller has read.
+ * Returns false if the slot belongs to another ID or has changed since.
+ *
+ * The slot can change although it is per-CPU: the daemon may have collected it, or a packet may have interrupted a
+ * program that the daemon is running as a test run.
  */
 static __always_inline bool percpu_add_pending(struct percpu_slot *pcpu, __u64 pending, __u32 id,
 					       __s64 delta)
@@ -130,7 +162,7 @@ static __always_inline bool percpu_add_pending(struct percpu_slot *pcpu, __u64 p
 		       pending;
 }
 
-/* id: as in struct percpu_slot. */
+/* Adds `delta` directly to a service's shared counter. `id` is service index << PERCPU_COUNTER_BITS | counter. */
 static __always_inline void stats_add_shared(__u32 id, __s64 delta)
 {
 	__u32 counter = id & ((1 << PERCPU_COUNTER_BITS) - 1);
@@ -143,9 +175,12 @@ static __always_inline void stats_add_shared(__u32 id, __s64 delta)
 		__sync_fetch_and_add(&counts->packets[counter], delta);
 }
 
-_Static_assert(VERDICT_COUNT <= PERCPU_COUNTER_HALF_OPEN, "a verdict has to fit into OWN_COUNTER_BITS");
+_Static_assert(VERDICT_COUNT <= PERCPU_COUNTER_HALF_OPEN, "a verdict has to fit into PERCPU_COUNTER_BITS");
 
-/* Adds to one of a service's counters. counter: a verdict, or PERCPU_COUNTER_HALF_OPEN. */
+/*
+ * Adds `delta` to one of a service's counters, or keeps it pending if that counter is busy. `counter` is an enum
+ * verdict or PERCPU_COUNTER_HALF_OPEN. Always returns 0.
+ */
 __noinline int stats_add_for_service(__u32 service_idx, __u32 counter, int delta)
 {
 	__u32 id = (service_idx << PERCPU_COUNTER_BITS | counter) & PERCPU_ID_MASK;
@@ -162,8 +197,9 @@ __noinline int stats_add_for_service(__u32 service_idx, __u32 counter, int delta
 }
 
 /*
- * Two verdicts never drop a packet, so their slots in `drops` count outcomes of a service's connections instead
- * (AttemptCounter.java): completed handshakes, and ICMP errors that its servers have sent to clients.
+ * VERDICT_FORWARDED and VERDICT_ICMP never drop a packet, so their slots in `drops` count the outcomes of a service's
+ * connection attempts instead (AttemptCounter.java). This function counts a completed handshake. The next one counts an
+ * ICMP error that one of the service's servers has sent to a client.
  */
 static __always_inline void stats_count_handshake(__u32 service_idx)
 {
@@ -179,7 +215,10 @@ static __always_inline void stats_count_server_error(__u32 real_idx)
 		stats_add_for_service(real->service_idx, VERDICT_ICMP, 1);
 }
 
-/* Counts a dropped packet for its service. No client misses one that is withheld. */
+/*
+ * Counts a dropped packet for its service. VERDICT_WITHHELD is left out, because no client misses a packet that
+ * redispatch withholds.
+ */
 static __always_inline void stats_count_drop(__u32 verdict, __u32 service_idx)
 {
 	if (service_idx && verdict < VERDICT_COUNT && verdict != VERDICT_WITHHELD && !DRY_RUN)

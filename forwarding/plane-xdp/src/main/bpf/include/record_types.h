@@ -1,120 +1,211 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
-/* The part of types.h that serves records (docs/development/records.md). */
+/*
+ * record_types: the structs for sync records, and for the other parts of connection sync that run in the data plane
+ * (docs/development/records.md).
+ *
+ * A sync record is a signed UDP datagram that reports one new TCP connection to a peer director, so that the connection
+ * survives an immediate failover. The daemon lists the recipients in struct sync_state, and hooks/tc_sync_record.h
+ * sends each of them a struct record. A "channel" is one recipient's subscription, with a random number, a signing key
+ * and a clock.
+ *
+ * types.h includes this file, and its conventions apply: addresses and ports are in network byte order.
+ */
 #ifndef SLUICE_RECORD_TYPES_H
 #define SLUICE_RECORD_TYPES_H
 
-/* A key of SipHash. */
+/* A SipHash key. */
 struct siphash_key {
+	/* The 128 bits of the key. */
 	__u64 word[2];
 };
 
 #define MAX_RECIPIENTS 16
 
-/* A director that has asked for records. */
+/* A peer director that has requested sync records. The daemon writes all fields. */
 struct sync_recipient {
+	/* The key with which the records are signed. */
 	struct siphash_key key;
+	/* The channel's number, which the recipient has chosen. An even number allows struct short_record. */
 	__u64 channel;
-	__u64 clock; /* added to CLOCK_MONOTONIC, it gives the channel's */
+	/* The offset from CLOCK_MONOTONIC to the channel's clock, in nanoseconds. */
+	__u64 clock;
+	/* The peer's address. */
 	struct address address;
-	struct address source; /* ours */
-	__u32 ifindex;	       /* of the route there */
+	/* The source address of the records, an address of this director. */
+	struct address source;
+	/* The egress device of the route to the peer. */
+	__u32 ifindex;
+	/* The UDP port, used as both source and destination. */
 	__u16 port;
+	/* The FAMILY_ of both addresses. */
 	__u16 family;
 };
 
-/* Times are jiffies; 0: never. Programs write the first cache line, Java the rest. */
+/*
+ * The state of connection sync that the programs and the daemon share. The programs write the first cache line, and the
+ * daemon writes the rest. A time of 0 means "never".
+ */
 struct sync_state {
-	__u32 period_start;	  /* the period that is counted */
-	__u32 handshakes; /* in it */
-	__u32 paused_at;  /* when there were last too many */
+	/* The start of the half second in which handshakes are being counted, in jiffies. */
+	__u32 period_start;
+	/* The number of handshakes in that period. */
+	__u32 handshakes;
+	/* When a period last had too many handshakes, in jiffies. Records pause for a second after it. */
+	__u32 paused_at;
 	__u32 spare[13];
-	__u32 peer_handshake_at; /* when a peer's handshake was last entered */
-	__u32 ended_at;	  /* when Java last ended connections */
+	/* When the daemon last entered a handshake that a peer had reported, in jiffies. */
+	__u32 peer_handshake_at;
+	/* When the daemon last ended connections itself, at the deadline of a drain, in jiffies. */
+	__u32 ended_at;
+	/* The number of valid entries in `recipient`. */
 	__u32 recipients;
-	__u16 cookie_keys;   /* a bit for each that is valid */
-	__u16 cookie_signer; /* which of them new cookies get */
-	__u64 cookie_clock;  /* added to CLOCK_MONOTONIC, it gives the wall clock */
+	/* Bit i is set if cookie_key[i] is valid. */
+	__u16 cookie_keys;
+	/* The index of the key that signs new cookies. */
+	__u16 cookie_signer;
+	/* The offset from CLOCK_MONOTONIC to the wall clock, in nanoseconds. */
+	__u64 cookie_clock;
+	/* The keys for SYN cookies that all directors accept (datapath/synproxy/shared_cookie.h). */
 	struct siphash_key cookie_key[2];
+	/* The peers that get sync records. */
 	struct sync_recipient recipient[MAX_RECIPIENTS];
 };
 
-/* A connection whose record is due. Words, as it also travels in a frame: xdp_to_tc.h */
+/*
+ * A connection for which a sync record is about to be sent. sync_prepare_record() writes it. It consists of 32-bit
+ * words, because it also travels from XDP to tc inside a frame (xdp_to_tc.h).
+ */
 struct pending_record {
+	/* The connection's key (conn.key), lower half first. */
 	__u32 key[2];
-	struct address client;	     /* IPv6 only */
-	struct virtual_endpoint vip; /* if answered */
+	/* The client's address. Valid only for IPv6, where the key holds just a hash of it. */
+	struct address client;
+	/* The address and port to which the client has connected. Valid only with server_accepted. */
+	struct virtual_endpoint vip;
+	/* 1 if the record goes with the server's SYN-ACK, 0 if with the client's SYN. */
 	__u32 server_accepted;
 };
 
-/* Per CPU. */
+/* The per-CPU state for sync records. */
 struct pending_record_state {
+	/* The connection of the current packet. */
 	struct pending_record pending;
+	/* The number of handshakes on this CPU. They are added to sync_state.handshakes in batches. */
 	__u64 handshakes;
 };
 
-/* The first segment of a connection without an entry. */
+/*
+ * Remembers when the first segment of an unknown connection arrived. Its segments are dropped for a second instead of
+ * being reset, because a peer's sync record may still arrive (datapath/sync/sync_wait.h). Written by the programs.
+ */
 struct first_seen {
+	/* 32 bits of the flow's hash. */
 	__u32 tag;
-	__u32 seen_at; /* jiffies; 0: the slot is free */
+	/* The time of the first segment, in jiffies, or 0 if the slot is free. */
+	__u32 seen_at;
 };
 
 struct first_seen_set {
+	/* The slots of one set. */
 	struct first_seen way[WAYS];
 };
 
 #define FIRST_SEEN_SETS 4096
 
 enum record_kind {
+	/* Sent once a second, to show that records arrive. */
 	RECORD_PROBE = 0,
+	/* Reports a new connection. */
 	RECORD_CONNECTION = 1,
-	RECORD_PAUSED = 2, /* a probe of a plane that has too many handshakes to record */
+	/* A probe from a plane that has paused its records, because it has too many handshakes. */
+	RECORD_PAUSED = 2,
 };
 
-/* Beside METHOD_…. */
+/* The value of record.method for full NAT, in addition to the METHOD_ constants. */
 #define RECORD_FULL_NAT 3
 
 /*
- * What a UDP datagram to a peer carries; ConnectionRecord.java reads it. Other versions read it too, so it never changes.
- * Addresses and ports are in network order, other numbers little-endian.
+ * A sync record: the payload of the UDP datagram to a peer. hooks/tc_sync_record.h writes it, and the peer's daemon
+ * reads it (ConnectionRecord.java). Other versions of sluice read it too, so the format must never change.
+ *
+ * Addresses and ports are in network byte order, and all other numbers are little-endian. Fields that do not apply are
+ * 0.
  */
 struct record {
-	__u64 signature; /* of all from `channel` on */
-	__u16 offloaded; /* at the place of TCP's checksum: record_write_headers() */
+	/* The SipHash of all bytes from `channel` on. */
+	__u64 signature;
+	/*
+	 * A filler at the offset of TCP's checksum field, which the device may overwrite. See record_write_headers().
+	 */
+	__u16 offloaded;
 	__u16 unused[3];
+	/* The number of the recipient's channel. */
 	__u64 channel;
+	/* The time of sending, in nanoseconds of the channel's clock. */
 	__u64 nanos;
+	/* An enum record_kind. */
 	__u8 kind;
+	/* The connection's enum conn_state. */
 	__u8 state;
+	/* A METHOD_ constant, or RECORD_FULL_NAT. */
 	__u8 method;
+	/* The FAMILY_ of `client` and `vip`. */
 	__u8 family;
+	/* The FAMILY_ of `server` and `local`. */
 	__u8 server_family;
-	__u8 proxied; /* the state in struct synproxy_port */
-	__u16 told;   /* DELIVERY_BIT_…, and the header's length */
+	/* synproxy_port.state, or 0 if the SYN proxy did not open the connection. */
+	__u8 proxied;
+	/*
+	 * The state of the client address header: the DELIVERY_BITS, DELIVERY_BIT_UNCONFIRMED, and in the low 7 bits
+	 * local_port.header_len.
+	 */
+	__u16 told;
+	/* The client's address. */
 	struct address client;
+	/* The address to which the client has connected. */
 	struct address vip;
+	/* The real server's address. */
 	struct address server;
+	/* With full NAT, the local address. */
 	struct address local;
+	/* The client's port. */
 	__u16 client_port;
+	/* The port to which the client has connected. */
 	__u16 vip_port;
-	__u16 server_port; /* as configured */
-	__u16 local_port;  /* 0: there is none */
+	/* The real server's port, as configured. */
+	__u16 server_port;
+	/* With full NAT, the local port. */
+	__u16 local_port;
+	/* With full NAT, the server's port that this connection really uses. */
 	__u16 port_at_server;
-	__u16 processor; /* that has sent it */
+	/* The CPU that has sent the record. */
+	__u16 processor;
+	/* The service's firewall mark. */
 	__u32 mark;
-	/* As in struct local_port and struct synproxy_port. */
+	/* A copy of local_port.seq_delta. */
 	__u32 sequence;
+	/* A copy of local_port.tsval_delta. */
 	__u32 stamp;
+	/* A copy of local_port.reply_seq_delta. */
 	__u32 answer;
+	/* A copy of synproxy_port.reply_tsval_delta. */
 	__u32 answer_stamp;
+	/* A copy of local_port.close_info. */
 	__u32 ends;
+	/* A copy of local_port.early_cookie, or of the other member of its union. */
 	__u32 cookie;
+	/* A copy of local_port.first_seq, or of the other member of its union. */
 	__u32 first;
-	__u32 number; /* counts the processor's records on this channel from 1; earlier releases send 0 */
+	/* The sequence number among this CPU's records on this channel, starting at 1. Earlier releases send 0. */
+	__u32 number;
 };
 
 /*
- * A record of kind RECORD_CONNECTION with IPv4 addresses whose other fields are all 0. The signature is that of the
- * whole record. Only a recipient with an even channel number gets these: earlier releases choose odd ones.
+ * The short form of a RECORD_CONNECTION record with IPv4 addresses whose remaining fields are all 0. The fields mean
+ * the same as in struct record. The signature is that of the full record, which the recipient restores before it checks
+ * the signature.
+ *
+ * Only a recipient with an even channel number gets this form, because earlier releases always choose an odd one.
  */
 struct short_record {
 	__u64 signature;
@@ -133,6 +224,7 @@ struct short_record {
 	__u8 method;
 } __attribute__((packed, aligned(4)));
 
+/* The number of 64-bit words that the signature covers. */
 #define RECORD_SIGNED_WORDS ((sizeof(struct record) - __builtin_offsetof(struct record, channel)) / 8)
 
 #endif

@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
-/* SipHash (Aumasson and Bernstein, 2012). SipHash.java has the same. */
+/*
+ * siphash: SipHash (Aumasson and Bernstein, 2012), a fast keyed hash for short messages. The data plane uses it to sign
+ * sync records (hooks/tc_sync_record.h) and the SYN cookies that all directors accept
+ * (datapath/synproxy/shared_cookie.h). The scheduler mh builds its hash from the same rounds (schedulers/hash.h).
+ * SipHash.java computes the same values in the daemon.
+ */
 #ifndef SLUICE_SIPHASH_H
 #define SLUICE_SIPHASH_H
 
@@ -11,6 +16,7 @@ static __always_inline __u64 rol64(__u64 v, int bits)
 }
 
 struct siphash_state {
+	/* The four words of the internal state, named as in the paper. */
 	__u64 v0, v1, v2, v3;
 };
 
@@ -46,12 +52,13 @@ static __always_inline void siphash_absorb(struct siphash_state *s, __u64 word)
 	s->v0 ^= word;
 }
 
-/* SipHash-2-4 of whole words; count: a constant below 32. */
+/* Returns the SipHash-2-4 of `count` 64-bit words. `count` must be a constant below 32. */
 static __always_inline __u64 siphash(const struct siphash_key *key, const void *words, __u64 count)
 {
 	struct siphash_state s = siphash_init(key->word[0], key->word[1]);
 
-	asm volatile("" : : : "memory"); /* the words were written as other types */
+	/* A compiler barrier, because the caller has written the words through other types. */
+	asm volatile("" : : : "memory");
 #pragma nounroll
 	for (__u64 i = 0; i < count; i++)
 		siphash_absorb(&s, load_u64(words + 8 * i));

@@ -1,10 +1,17 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * common: what all schedulers use: the client and destination, the list of servers, and whether a server
- * is usable.
+ * common: the input of all schedulers, and the functions with which they read the servers.
  *
- * Lists are walked a line of 16 at a time. The function that does a line is global, so the verifier
- * reads it once, however many lines a service may have.
+ * A scheduler chooses the real server for a new connection. sched_select_real() (datapath/service/schedule.h) fills in
+ * a struct sched_request and calls the service's scheduler, on the fast path or the slow path. A scheduler returns the
+ * index of a real server, or a negated verdict such as -VERDICT_NO_SERVER. The algorithms are those of IPVS
+ * (docs/development/ipvs.md#schedulers).
+ *
+ * A service's servers are a range of the table `pool`, which its current struct sched_ring describes. A server is
+ * "usable" if its weight is above 0 and it is not overloaded, that is, at its connection threshold.
+ *
+ * The schedulers scan a list in "lines" of POOL_LINE (16) servers. The function for one line is global, so the verifier
+ * checks it only once, however many lines a service may have.
  */
 #ifndef SLUICE_COMMON_H
 #define SLUICE_COMMON_H
@@ -13,32 +20,50 @@
 #include "../include/load.h"
 #include "../include/verdict.h"
 
-/* Longest list: this many lines of 16 servers; Java refuses more. */
+/* The maximum length of a list, in lines of 16 servers. The daemon rejects longer lists. */
 #define MAX_POOL_LINES 1024
 
-/* Addresses and port in host order; of IPv6 the words' exclusive or, as in IPVS. */
+/*
+ * The input for one scheduling decision. Addresses and the port are in host byte order. An IPv6 address is folded to
+ * the XOR of its four words, as in IPVS.
+ */
 struct sched_request {
+	/* The index into `services`. */
 	__u32 service_idx;
-	__u32 ring_idx; /* ring */
+	/* Which of the service's two rings is in use, 0 or 1. */
+	__u32 ring_idx;
+	/* The position of the ring's first element in `pool`. */
 	__u32 base;
+	/* The number of servers or hash slots in the ring. */
 	__u32 count;
+	/* An enum sched_policy, plus POLICY_ flags. */
 	__u32 policy;
+	/* The client's address. */
 	__u32 client;
+	/* The client's port. */
 	__u32 client_port;
+	/* The packet's destination address. */
 	__u32 destination;
-	__u32 destination_hash; /* IPv6: more of the destination, for those who remember it */
-	__u32 now;   /* jiffies */
-	__u32 epoch; /* of the service */
-	__u32 epoch_start; /* jiffies, its */
+	/* For IPv6, a second hash of the destination. lblc and lblcr add it to their key. */
+	__u32 destination_hash;
+	/* The current time, in jiffies. */
+	__u32 now;
+	/* A copy of service.epoch, for lblc and lblcr. */
+	__u32 epoch;
+	/* When that epoch began, in jiffies. */
+	__u32 epoch_start;
 };
 
-/* The choice being made. */
+/* Returns this CPU's struct sched_request, which is too large for the stack. */
 static __always_inline struct sched_request *sched_request_scratch(void)
 {
 	return SCRATCH(SCRATCH_SCHED_REQUEST, struct sched_request);
 }
 
-/* This processor's slot for the ring's cursor. While that is busy, each processor goes round by itself. */
+/*
+ * Returns this CPU's slot for the ring's cursor, or NULL if there is none. While the slot is busy (include/percpu.h),
+ * each CPU rotates through the servers with a private cursor.
+ */
 static __always_inline struct percpu_slot *sched_percpu_cursor(struct sched_request *sched)
 {
 	if (percpu_is_single_cpu())
@@ -47,15 +72,19 @@ static __always_inline struct percpu_slot *sched_percpu_cursor(struct sched_requ
 				     (sched->service_idx << 1 | sched->ring_idx) & PERCPU_ID_MASK);
 }
 
-/* A server as a scheduler sees it. */
+/* A snapshot of one server's weight and load. */
 struct sched_candidate {
+	/* The index into `reals`. */
 	__u32 real_idx;
-	__u32 weight; /* 0: not usable, also when it is overloaded */
+	/* The server's weight, or 0 if it is not usable. That includes an overloaded server. */
+	__u32 weight;
+	/* The number of active connections. */
 	__u64 active;
+	/* The number of inactive connections. */
 	__u64 inactive;
 };
 
-/* The number in the pool, or 0. */
+/* Returns the real server index at position `pos` of `pool`, or 0 if the lookup fails. */
 static __always_inline __u32 sched_pool_at(__u32 pos)
 {
 	__u32 line_idx = pos / POOL_LINE;
@@ -64,7 +93,10 @@ static __always_inline __u32 sched_pool_at(__u32 pos)
 	return line ? READ_ONCE(line->real_idx[pos % POOL_LINE]) & REAL_MASK : 0;
 }
 
-/* multi_cpu: processors may hold back changes, so that a count may be below zero. */
+/*
+ * Fills in `cand` for a server. With multi_cpu, negative counts are raised to 0; they occur while other CPUs keep
+ * changes pending. With POLICY_ALL_LOAD in `policy`, inactive connections count as active.
+ */
 static __always_inline void sched_read_candidate(struct sched_candidate *cand, __u32 real_idx,
 						 __u32 policy, bool multi_cpu)
 {
@@ -91,7 +123,10 @@ static __always_inline void sched_read_candidate(struct sched_candidate *cand, _
 	}
 }
 
-/* IPVS's measure of load: an active connection weighs 256 times an inactive one. */
+/*
+ * Returns the "overhead", IPVS's measure of a server's load: 256 times its active connections, plus all its
+ * connections.
+ */
 static __always_inline __u64 sched_overhead(struct sched_candidate *cand)
 {
 	return cand->active * 257 + cand->inactive;

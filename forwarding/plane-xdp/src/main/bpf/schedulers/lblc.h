@@ -1,23 +1,33 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * lblc, lblcr: a destination's requests stay with one server, or with a few, for the sake of their
- * caches; who is new is chosen as by wlc (docs/development/ipvs.md#schedulers).
+ * lblc: the schedulers lblc (locality-based least connections) and lblcr (the same with replication), as in IPVS
+ * (docs/development/ipvs.md#schedulers).
  *
- * lblc   one server, until it is busy: more active connections than its weight while another one
- *        has not half as many.
- * lblcr  the least loaded of a set; where that is busy the set gets one more, and after a while
- *        without change it loses its most loaded one. The set is kept newest first; ours ends at
- *        LBLC_MAX_MEMBERS.
+ * They are meant for a cluster of caches, such as transparent web proxies behind a firewall mark. All connections to
+ * one destination address should go to the same server, which then has that site in its cache. sched_lblc() runs for
+ * each new connection, and remembers each destination's servers in the map `places`. A new destination gets the server
+ * that wlc (weighted least connections) chooses.
  *
- * A destination that nobody asked for is forgotten when the kernel would look through its table: that
- * is every half an hour, whatever the expiration says.
+ * A server counts as too loaded if it has more active connections than its weight, while some other server has fewer
+ * than half of its own weight.
+ *
+ * - lblc keeps one server per destination, and replaces it by wlc's choice when it is too loaded or gone.
+ * - lblcr keeps a set of servers, and uses the least loaded member. If that member is too loaded, wlc's choice joins
+ *   the set. A set that has not changed for config.lblcr_expiration loses its most loaded member. The set is ordered
+ *   newest first, and holds at most LBLC_MAX_MEMBERS.
+ *
+ * An unused destination is forgotten at the time when IPVS would scan its table. That happens every half hour, however
+ * short the configured expiration is.
  */
 #ifndef SLUICE_LBLC_H
 #define SLUICE_LBLC_H
 
 #include "least.h"
 
-/* A server of this service, also one that was removed; overload does not count. */
+/*
+ * Reads the weight and load of a remembered server into `cand`, even if it was removed or is at its connection
+ * threshold. Returns false if the index no longer belongs to this service.
+ */
 static __always_inline bool lblc_read_any_member(struct sched_candidate *cand, __u32 real_idx,
 						 __u32 service_idx)
 {
@@ -33,7 +43,7 @@ static __always_inline bool lblc_read_any_member(struct sched_candidate *cand, _
 	return true;
 }
 
-/* Reads a candidate; 0: the service has no such server now. */
+/* Like lblc_read_any_member(), but also returns false for a removed server. */
 static __always_inline bool lblc_read_member(struct sched_candidate *cand, __u32 real_idx,
 					     __u32 service_idx)
 {
@@ -43,13 +53,20 @@ static __always_inline bool lblc_read_member(struct sched_candidate *cand, __u32
 	       !(real->flags & REAL_REMOVED);
 }
 
+/* The state of the search for a lightly loaded server. */
 struct idle_search {
+	/* The position of the next server in `pool`. */
 	__u32 pos;
+	/* The position after the last server. */
 	__u32 end;
+	/* 1 once such a server was found. */
 	__u32 found;
 };
 
-/* A server with less than half the active connections of its weight? */
+/*
+ * Searches the next POOL_LINE servers for one whose active connections are fewer than half of its weight. Returns 1 if
+ * the search must continue.
+ */
 __noinline int lblc_scan_idle_line(struct idle_search *search)
 {
 	if (!search)
@@ -75,6 +92,7 @@ __noinline int lblc_scan_idle_line(struct idle_search *search)
 	return 1;
 }
 
+/* Returns whether any server of the service has fewer active connections than half of its weight. */
 __noinline int lblc_has_idle_server(struct sched_request *sched)
 {
 	struct idle_search search = {};
@@ -89,19 +107,20 @@ __noinline int lblc_has_idle_server(struct sched_request *sched)
 	return search.found;
 }
 
+/* Returns whether the server is too loaded, as defined above. This is unrelated to the flag real_load.overloaded. */
 static __always_inline bool lblc_is_overloaded(struct sched_candidate *cand,
 					       struct sched_request *sched)
 {
 	return cand->active > cand->weight && lblc_has_idle_server(sched);
 }
 
-/* As wlc; a real's number or -verdict. */
+/* Chooses a server as wlc does. Returns its index, or a negated verdict. */
 static __always_inline int lblc_schedule_wlc(struct sched_request *sched)
 {
 	__u32 policy = sched->policy;
 	int real_idx;
 
-	/* Not in a copy: the stack is small. */
+	/* Change the policy in place, because the stack has no room for a copy of the request. */
 	sched->policy = POLICY_WLC | (policy & POLICY_ALL_LOAD);
 	real_idx = sched_least(sched);
 	sched->policy = policy;
@@ -117,14 +136,14 @@ static __always_inline void lblc_key_init(struct lblc_key *key, struct sched_req
 	key->address[1] = sched->destination_hash;
 }
 
-/* The stack is small: what is stored first comes from here. */
+/* The initial value of a new entry. It is a constant, because the stack has no room for one. */
 const struct lblc_entry lblc_empty_entry = {};
 
 #if DRY_RUN
 PERCPU_MAP(asked_places, struct lblc_entry, 1);
 #endif
 
-/* The destination's servers; 0: none. Who only asks gets a copy, as they change with each choice. */
+/* Returns the destination's entry, or NULL. A dry run gets a per-CPU copy, because scheduling modifies the entry. */
 static __always_inline struct lblc_entry *lblc_lookup(struct lblc_key *key)
 {
 	struct lblc_entry *entry = bpf_map_lookup_elem(&places, key);
@@ -140,6 +159,7 @@ static __always_inline struct lblc_entry *lblc_lookup(struct lblc_key *key)
 	return entry;
 }
 
+/* Creates or replaces the destination's entry, with this server as its only member. */
 static __always_inline void lblc_insert(struct lblc_key *key, __u32 real_idx, __u32 now)
 {
 	struct lblc_entry *entry;
@@ -156,7 +176,7 @@ static __always_inline void lblc_insert(struct lblc_key *key, __u32 real_idx, __
 	WRITE_ONCE(entry->count, 1);
 }
 
-/* The least loaded usable member, or 0. */
+/* Returns the index of the usable member with the lowest overhead per weight, or 0 if there is none. */
 __noinline int lblcr_least_loaded(struct lblc_entry *entry, __u32 service_idx)
 {
 	struct sched_candidate best = {}, cand;
@@ -182,7 +202,10 @@ __noinline int lblcr_least_loaded(struct lblc_entry *entry, __u32 service_idx)
 	return best.real_idx;
 }
 
-/* Takes the most loaded member out, of those that were removed, too. */
+/*
+ * Removes the member with the highest overhead per weight. Servers that were removed from the service are candidates,
+ * too. Returns 1 if a member was removed.
+ */
 __noinline int lblcr_remove_max_loaded(struct lblc_entry *entry, __u32 service_idx)
 {
 	struct sched_candidate worst = {}, cand;
@@ -212,7 +235,10 @@ __noinline int lblcr_remove_max_loaded(struct lblc_entry *entry, __u32 service_i
 	return 1;
 }
 
-/* Puts a new member in front; one that is there stays where it is. */
+/*
+ * Inserts a server at the front of the set; a full set loses its oldest member. Returns 0, and changes nothing, if the
+ * server already is a member.
+ */
 __noinline int lblcr_add_member(struct lblc_entry *entry, __u32 real_idx)
 {
 	if (!entry)
@@ -230,6 +256,10 @@ __noinline int lblcr_add_member(struct lblc_entry *entry, __u32 real_idx)
 	return 1;
 }
 
+/*
+ * Chooses a server for a known destination by the rules of lblcr, and shrinks or grows the set. Returns the server's
+ * index, or a negated verdict.
+ */
 static __always_inline int lblcr_select(struct sched_request *sched, struct lblc_entry *entry)
 {
 	struct sched_candidate cand = {};
@@ -247,9 +277,13 @@ static __always_inline int lblcr_select(struct sched_request *sched, struct lblc
 	return real_idx;
 }
 
+/* Half an hour, in jiffies. */
 #define LBLC_SCAN_INTERVAL (3600 * config.half_second)
 
-/* Unused for so long when the table was last looked through? */
+/*
+ * Returns whether the entry had been unused for `expiration` jiffies at the time of the last table scan. No real scan
+ * takes place: its times are the multiples of LBLC_SCAN_INTERVAL since the start of the epoch.
+ */
 static __always_inline bool lblc_is_expired(struct lblc_entry *entry, struct sched_request *sched,
 					    __u32 expiration)
 {
@@ -260,7 +294,7 @@ static __always_inline bool lblc_is_expired(struct lblc_entry *entry, struct sch
 	return (__s32)(last_scan - entry->used_at) >= 0 && last_scan - entry->used_at >= expiration;
 }
 
-/* A real's number, or -verdict. */
+/* The entry point for both schedulers. Returns the index of the chosen real server, or a negated verdict. */
 __noinline int sched_lblc(struct sched_request *sched)
 {
 	struct lblc_key key;

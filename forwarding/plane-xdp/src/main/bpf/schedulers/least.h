@@ -1,46 +1,70 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * lc, wlc, sed, nq, fo, ovf: the usable server with the least cost for its weight, the first of
- * equals (docs/development/ipvs.md#schedulers).
+ * least: the schedulers lc (least connections), wlc (weighted least connections), sed (shortest expected delay), nq
+ * (never queue), fo (weighted failover) and ovf (weighted overflow), as in IPVS (docs/development/ipvs.md#schedulers).
  *
- *        cost             weight
- * lc     overhead         1
- * wlc    overhead         weight
- * sed    active + 1       weight
- * nq     0 when idle, else as sed
- * fo     1                weight
- * ovf    1                weight; only servers with active <= weight
+ * For each new connection they all scan the service's list of servers, and choose the usable server with the lowest
+ * cost per weight. Of equal servers the first wins. They differ only in the two terms ("overhead" is sched_overhead()):
  *
- * A long list is too dear for each of very many connections. When a processor has looked at SCAN_BUDGET servers
- * of a service in one tick, it compares only its last choice with the next servers in turn. A server with too few
- * connections is soon met, and stays the choice until it has caught up.
+ *        cost                     weight
+ *   lc   overhead                 1
+ *   wlc  overhead                 the server's
+ *   sed  active + 1               the server's
+ *   nq   0 if idle, else as sed   the server's
+ *   fo   1                        the server's
+ *   ovf  1                        the server's; servers with active > weight are skipped
+ *
+ * sched_least() is the general entry point. sched_least_small() and sched_wlc_small() are shortcuts for at most 16
+ * servers. Two things change at very high connection rates:
+ *
+ * - Scanning a long list for every connection costs too much. Once a CPU has examined SCAN_BUDGET servers of a service
+ *   in one clock tick, lc, wlc, sed and nq compare only the previous choice with the next SAMPLE_SIZE servers in
+ *   rotation. A server with too few connections soon comes up, and remains the choice until it has caught up.
+ * - CPUs keep their changes to the connection counts pending for up to a tick (include/load.h), so the shared counts
+ *   lag behind. Each CPU corrects for that with its own pending changes.
  */
 #ifndef SLUICE_LEAST_H
 #define SLUICE_LEAST_H
 
 #include "common.h"
 
+/* The state of a scan. It is kept in per-CPU scratch memory. */
 struct least_search {
-	__u32 pos; /* the next place of the list */
+	/* The position of the next server in `pool`. */
+	__u32 pos;
+	/* The position at which the scan stops. */
 	__u32 end;
+	/* An enum sched_policy, plus POLICY_ flags. */
 	__u32 policy;
-	__u32 best_idx; /* a real's number; 0: none yet */
+	/* The index of the best real server so far, or 0. */
+	__u32 best_idx;
+	/* That server's cost. */
 	__u64 cost;
+	/* That server's weight, as the table above defines it. */
 	__u64 weight;
+	/* That server's position in `pool`. */
 	__u32 best_pos;
-	__u16 cpu_plus_one; /* this processor + 1, if it holds back changes of servers' connections */
-	__u16 pending_factor;  /* so often its changes count in this tick */
+	/* This CPU's number + 1 if it has recently kept connection counts pending, otherwise 0. */
+	__u16 cpu_plus_one;
+	/* The factor for this CPU's pending changes of the current tick: the estimated number of busy CPUs. */
+	__u16 pending_factor;
 };
 
+/* The number of servers per CPU, service and tick after which full scans give way to sampling. */
 #define SCAN_BUDGET 16384
+/* The number of servers that a sample compares with the previous choice. */
 #define SAMPLE_SIZE 3
-/* All busy processors together hold back at most this part of a server's cost, but each may hold MIN_PENDING_TO_FLUSH. */
+/*
+ * The pending changes of all busy CPUs together may reach a server's cost divided by PENDING_COST_DIVISOR. However, a
+ * CPU never flushes early while it has fewer than MIN_PENDING_TO_FLUSH connections pending.
+ */
 #define PENDING_COST_DIVISOR 128
 #define MIN_PENDING_TO_FLUSH 12
 
 /*
- * What this processor holds back. In this tick it counts as if each busy one had done the same: they all see
- * the same gap, and would else all fill it.
+ * Adds this CPU's pending changes to the candidate's counts. Changes of the current tick are multiplied by the number
+ * of busy CPUs, as if each of them had made the same choices. All CPUs see the same underloaded server, and each would
+ * otherwise fill the whole gap by itself.
  */
 static __always_inline void sched_least_add_pending(struct sched_candidate *cand,
 						    struct least_search *search)
@@ -66,6 +90,7 @@ static __always_inline void sched_least_add_pending(struct sched_candidate *cand
 	cand->inactive = clamp_to_zero(cand->inactive + inactive);
 }
 
+/* Returns the candidate's cost, as the table above defines it. */
 static __always_inline __u64 sched_least_cost(struct sched_candidate *cand, __u32 policy)
 {
 	switch (policy & POLICY_MASK) {
@@ -81,7 +106,10 @@ static __always_inline __u64 sched_least_cost(struct sched_candidate *cand, __u3
 	}
 }
 
-/* The next line of servers; 0 when the list has ended. */
+/*
+ * Scans the next POOL_LINE servers, and keeps the best in `search`. Returns false if it has reached the end of the
+ * list. Cost per weight is compared by cross-multiplication.
+ */
 static __always_inline bool sched_least_scan_inline(struct least_search *search, bool multi_cpu)
 {
 #pragma nounroll
@@ -117,12 +145,16 @@ __noinline int sched_least_scan_line(struct least_search *search)
 	return search && sched_least_scan_inline(search, true);
 }
 
+/* Returns whether the policy is lc, wlc, sed or nq, whose cost depends on the number of connections. */
 static __always_inline bool sched_compares_conns(__u32 policy)
 {
 	return (policy & POLICY_MASK) >= POLICY_LC && (policy & POLICY_MASK) <= POLICY_NQ;
 }
 
-/* This processor's slot for a service whose list may be sampled. value: its last choice << 32 | the next place. */
+/*
+ * Returns this CPU's slot for sampling the service's list, or NULL if the list is always scanned in full. The slot's
+ * cursor holds: the list position of the previous choice << 32 | the list position of the next sample.
+ */
 static __always_inline struct percpu_slot *sched_least_percpu_slot(struct sched_request *sched)
 {
 	if (sched->count <= POOL_LINE || !sched_compares_conns(sched->policy))
@@ -131,6 +163,7 @@ static __always_inline struct percpu_slot *sched_least_percpu_slot(struct sched_
 				     sched->service_idx & PERCPU_ID_MASK);
 }
 
+/* Compares the previous choice with the next SAMPLE_SIZE servers, and advances the sampling position. */
 static __always_inline void sched_least_sample(struct least_search *search,
 					       struct sched_request *sched,
 					       struct percpu_slot *pcpu)
@@ -149,7 +182,11 @@ static __always_inline void sched_least_sample(struct least_search *search,
 	sched_least_scan_line(search);
 }
 
-/* To ovf the weight is a limit, so processors may hold back no more of it than of a threshold. */
+/*
+ * For ovf a server's weight is a connection limit, so it must be as exact as a threshold. If one more pending
+ * connection would exceed this CPU's share, the slot is marked as not busy, and the CPU updates the shared counts
+ * directly.
+ */
 static __always_inline void sched_ovf_limit_pending(struct least_search *search)
 {
 	struct percpu_slot *pcpu =
@@ -169,8 +206,11 @@ static __always_inline __u64 abs_branchless(__s64 value)
 }
 
 /*
- * The other processors choose without seeing what this one holds of the chosen server. When a flood begins, the
- * connections of one tick are a large part of all, so they cannot wait for the next.
+ * Flushes this CPU's pending changes for the chosen server early, if they have become a significant part of its cost.
+ * Always returns 0.
+ *
+ * The other CPUs choose without seeing these changes. At the start of a flood, the connections of one tick are a large
+ * share of all connections, so the flush cannot wait for the next tick.
  */
 __noinline int sched_least_flush_pending(struct least_search *search)
 {
@@ -217,7 +257,10 @@ static __always_inline struct least_search *sched_least_init(struct sched_reques
 	return search;
 }
 
-/* One line of servers, of which no processor holds anything back. */
+/*
+ * The shortcut for at most POOL_LINE servers while no CPU keeps changes pending. Returns the index of the chosen real
+ * server, or a negated verdict.
+ */
 __noinline int sched_least_small(struct sched_request *sched)
 {
 	struct least_search *search = sched ? sched_least_init(sched) : NULL;
@@ -228,7 +271,10 @@ __noinline int sched_least_small(struct sched_request *sched)
 	return search->best_idx ? (int)search->best_idx : -VERDICT_NO_SERVER;
 }
 
-/* The same for plain wlc, a cluster's default: in registers, and without a branch that depends on the loads. */
+/*
+ * Like sched_least_small(), specialized for wlc without flags, which is the default in a cluster. It keeps its state in
+ * registers, and has no branch that depends on the loads.
+ */
 __noinline int sched_wlc_small(struct sched_request *sched)
 {
 	__u64 best = 0, best_cost = 1, best_weight = 0;
@@ -251,6 +297,10 @@ __noinline int sched_wlc_small(struct sched_request *sched)
 	return best ? (int)best : -VERDICT_NO_SERVER;
 }
 
+/*
+ * The general entry point, for lists of any length and any number of busy CPUs. Returns the index of the chosen real
+ * server, or a negated verdict.
+ */
 __noinline int sched_least(struct sched_request *sched)
 {
 	struct least_search *search = sched ? sched_least_init(sched) : NULL;
@@ -269,7 +319,11 @@ __noinline int sched_least(struct sched_request *sched)
 					 : pcpu->uses > cpu_count() ? cpu_count()
 								    : pcpu->uses;
 	pcpu = sched_least_percpu_slot(sched);
-	OPTIMIZER_HIDE_VAR(pcpu); /* else clang keeps a flag for it on the stack, which Linux 6.1 does not follow */
+	/*
+	 * Otherwise clang keeps the result of the NULL check as a flag on the stack, which the verifier of Linux 6.1
+	 * does not track.
+	 */
+	OPTIMIZER_HIDE_VAR(pcpu);
 	if (pcpu && (pcpu->uses - 1) * sched->count >= SCAN_BUDGET)
 		sched_least_sample(search, sched, pcpu);
 	if (!search->best_idx) {

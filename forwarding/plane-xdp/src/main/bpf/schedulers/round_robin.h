@@ -1,24 +1,43 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * rr and wrr where servers have thresholds, so that the order cannot be known beforehand: the next
- * usable server after the last choice; wrr: whose weight reaches the level, which falls by `step`
- * after each pass and begins again at `top` (docs/development/ipvs.md#schedulers).
+ * round_robin: the schedulers rr (round robin) and wrr (weighted round robin), computed for each new connection
+ * (docs/development/ipvs.md#schedulers).
+ *
+ * Usually the daemon precomputes the order, and sequence.h only reads it. This file is for services where that is not
+ * possible, mainly because their servers have connection thresholds and may have to be skipped at any time.
+ *
+ * rr chooses the next usable server after the previous choice. wrr chooses the next usable server whose weight is at
+ * least the current "level". The level starts at `top`, the highest weight. After each pass through the list it falls
+ * by `step`, the greatest common divisor of the weights, and after the lowest level it returns to `top`. For example,
+ * the weights A=3 and B=1 give A at level 3, A at level 2, and A and B at level 1.
+ *
+ * The position and the level are stored in sched_ring.cursor.
  */
 #ifndef SLUICE_ROUND_ROBIN_H
 #define SLUICE_ROUND_ROBIN_H
 
 #include "common.h"
 
+/* The state of the search for the next server. */
 struct rr_search {
-	__u32 pos; /* the next place, from 0 */
+	/* The list position of the next server, starting at 0. */
+	__u32 pos;
+	/* The number of servers in the list. */
 	__u32 count;
+	/* The position of the list in `pool`. */
 	__u32 base;
+	/* The minimum weight that a server needs in this pass. Always 1 for rr. */
 	__u32 level;
-	__u32 found_idx; /* a real's number; 0: none yet */
-	__u32 max_weight;  /* the greatest usable weight passed by */
+	/* The index of the chosen real server, or 0. */
+	__u32 found_idx;
+	/* The highest weight among the usable servers that were skipped for being below the level. */
+	__u32 max_weight;
 };
 
-/* The next servers, at most a line of them; 0 when the list has ended or a server is found. */
+/*
+ * Examines up to POOL_LINE more servers. Returns 1 if the search must continue, and 0 if a server was found or the list
+ * has ended.
+ */
 __noinline int sched_rr_scan_line(struct rr_search *search)
 {
 	if (!search)
@@ -41,7 +60,10 @@ __noinline int sched_rr_scan_line(struct rr_search *search)
 	return 1;
 }
 
-/* Walks from search->pos to the end of the list; search->pos is then behind the server found. */
+/*
+ * Searches from search->pos to the end of the list. Returns the index of the server found, or 0. Afterward search->pos
+ * is the position after that server.
+ */
 __noinline int sched_rr_scan(struct rr_search *search)
 {
 	if (!search)
@@ -52,7 +74,7 @@ __noinline int sched_rr_scan(struct rr_search *search)
 	return search->found_idx;
 }
 
-/* The level of the pass that will find a server of this weight: the first one not above it. */
+/* Returns the next level after `level` that is not above `weight`. This skips the passes that would find no server. */
 static __always_inline __u32 sched_wrr_next_level(__u32 level, __u32 step, __u32 top, __u32 weight)
 {
 	if (level <= step)
@@ -64,11 +86,15 @@ static __always_inline __u32 sched_wrr_next_level(__u32 level, __u32 step, __u32
 	return level;
 }
 
+/*
+ * Finds the next server in at most three passes: the rest of the current pass, the next pass, and for wrr the first
+ * pass whose level a usable server reaches. `step` is 0 for rr.
+ */
 static __always_inline void sched_rr_search(struct rr_search *search, __u32 step, __u32 top)
 {
 	if (sched_rr_scan(search))
 		return;
-	/* From the head: rr finds any server; wrr at the next level. */
+	/* Restart at the head of the list. rr accepts any usable server, and wrr moves to the next level. */
 	search->pos = 0;
 	if (step) {
 		search->level = search->level <= step ? top : search->level - step;
@@ -81,6 +107,10 @@ static __always_inline void sched_rr_search(struct rr_search *search, __u32 step
 	sched_rr_scan(search);
 }
 
+/*
+ * The entry point for both schedulers. Returns the index of the chosen real server, or a negated verdict. After four
+ * lost races for the shared cursor, it returns its last choice without advancing the cursor.
+ */
 __noinline int sched_rr(struct sched_request *sched)
 {
 	struct service *service;
@@ -112,12 +142,15 @@ __noinline int sched_rr(struct sched_request *sched)
 		if (!search.found_idx)
 			return -VERDICT_NO_SERVER;
 		after = (__u64)search.pos << 32 | (step ? search.level : 0);
-		/* Kept between bursts: those shorter than a round would else all repeat the same part of it. */
+		/*
+		 * While the shared cursor is busy, each CPU uses a private one. That is kept between bursts of traffic,
+		 * because otherwise all bursts that are shorter than a round would repeat the same part of it.
+		 */
 		if (percpu_is_busy(pcpu)) {
 			pcpu->cursor = after;
 			break;
 		}
-		/* Another processor may have taken this turn meanwhile. */
+		/* Try again if another CPU has advanced the cursor in the meantime. */
 		if (__sync_val_compare_and_swap(&ring->cursor, before, after) == before)
 			break;
 	}

@@ -1,26 +1,40 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * twos: of two servers drawn by weight, the one with the lesser overhead for its weight
- * (docs/development/ipvs.md#schedulers).
+ * twos: the scheduler twos ("power of two choices"), as in IPVS (docs/development/ipvs.md#schedulers).
+ *
+ * For each new connection, sched_twos() draws two usable servers at random, each with a probability proportional to its
+ * weight. It returns the one with the lower load (sched_overhead()) per weight.
+ *
+ * That takes three scans of the server list. The first adds up the weights. Each of the other two stops at the server
+ * where the running sum reaches a random number between 0 and that total.
  */
 #ifndef SLUICE_TWOS_H
 #define SLUICE_TWOS_H
 
 #include "common.h"
 
+/* The state of one scan. */
 struct twos_draw {
+	/* The position of the next server in `pool`. */
 	__u32 pos;
+	/* The position after the last server. */
 	__u32 end;
-	__u64 sum;  /* of the weights passed by */
-	__u64 target; /* stop where the sum reaches it */
+	/* The sum of the weights of the usable servers so far. */
+	__u64 sum;
+	/* The scan stops when `sum` reaches this value. */
+	__u64 target;
+	/* The index of the last usable real server so far, or 0. */
 	__u32 found_idx;
+	/* That server's weight. */
 	__u32 weight;
+	/* That server's sched_overhead(). */
 	__u64 overhead;
 };
 
-/* 0, 1 -> the two draws, as the stack is too small. */
+/* Holds the two draws, at the indexes 0 and 1, because the stack is too small for them. */
 PERCPU_MAP(draws, struct twos_draw, 2);
 
+/* Scans up to POOL_LINE more servers. Returns 1 if the scan must continue. */
 __noinline int sched_twos_scan_line(struct twos_draw *draw)
 {
 	if (!draw)
@@ -45,7 +59,10 @@ __noinline int sched_twos_scan_line(struct twos_draw *draw)
 	return 1;
 }
 
-/* The server at which the sum of weights reaches the goal, or the last usable one. */
+/*
+ * Returns the index of the server at which the sum of the weights reaches draw->target. Returns the last usable server
+ * if the sum stays below the target, and 0 if no server is usable.
+ */
 __noinline int sched_twos_draw(struct twos_draw *draw)
 {
 	if (!draw)
@@ -56,6 +73,7 @@ __noinline int sched_twos_draw(struct twos_draw *draw)
 	return draw->found_idx;
 }
 
+/* The entry point. Returns the index of the chosen real server, or a negated verdict. */
 __noinline int sched_twos(struct sched_request *sched)
 {
 	__u32 zero = 0, one = 1;

@@ -1,21 +1,32 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * client_addr: servers with full NAT learn who their client is, by the PROXY protocol or a TCP option (TOA).
+ * client_addr: passes the client's address to a full-NAT server, in a PROXY protocol header or in the TCP option TOA.
  *
- * in:       a connection's SYN; later segments, as they go to the server
- * out:      the header in front of the client's first byte, with the segment's lengths, numbers and sums
+ * Full NAT replaces the client's source address with a local address of the director, so the server cannot see who its
+ * client is. The data plane therefore inserts the address into the packets. For example, the server receives "PROXY
+ * TCP4 198.51.100.1 192.0.2.10 40000 80" in front of the client's first byte.
+ *
+ * This code belongs to the slow path, at both hooks. PROGRAM_FNAT_REQUEST calls client_addr_begin() once the packet has
+ * a local port, and client_addr_filter.h then decides whether the packet needs the address. If it does, the hook
+ * (tc_client_addr.h, xdp_client_addr.h) calls client_addr_prepare_header() and client_addr_patch_headers(), and inserts
+ * the bytes. fnat.h passes the server's replies to client_addr_on_reply().
+ *
+ * in:       a connection's SYN; its later segments, on their way to the server
+ * out:      the header in front of the client's first byte; the segment's lengths, sequence number and checksums
+ *           adjusted
  * maps:     those of client_addr_header; sources, local_ports (read, write); those of nat_vip
  * verdicts: none
  *
- * The client's numbers are higher for the server by the header's length, from its first byte on. Until the server
- * has acknowledged all of the header, each segment that begins there carries it (client_addr_filter.h).
- * A frame that the device is to divide
- * gives up its own data for it: the client repeats them. Clients keep to an MTU that leaves room for the header
- * (ServerForwarding.java).
+ * A PROXY header becomes part of the TCP stream. From the client's first byte on, the sequence numbers that the server
+ * sees are therefore higher by the header's length. Until the server has acknowledged the whole header, every segment
+ * that starts at the client's first byte carries the header. A GSO frame, which the device splits into segments, loses
+ * its own payload to carry the header, and the client retransmits that payload. Clients are given an MTU that leaves
+ * space for the header (ServerForwarding.java).
  *
- * TOA is an option of each segment until the server shows that it has a socket.
+ * TOA is added to every segment until the server shows that it has created a socket.
  *
- * Where the stream begins and what has arrived is taken from the server's packets alone: a client may send any numbers.
+ * A client can send any sequence numbers it likes. Only the server's packets are therefore trusted to show where the
+ * stream starts and what has arrived.
  */
 #ifndef SLUICE_CLIENT_ADDR_H
 #define SLUICE_CLIENT_ADDR_H
@@ -25,7 +36,7 @@
 #include "../fnat/xlat.h"
 #include "server_cookie.h"
 
-/* Does the client say itself for whom it asks? */
+/* Returns whether the client is on the service's list of trusted clients, which send a PROXY header of their own. */
 __noinline int client_addr_is_trusted(struct fnat_request *fnat)
 {
 	struct access_key key = {};
@@ -45,8 +56,11 @@ __noinline int client_addr_is_trusted(struct fnat_request *fnat)
 }
 
 /*
- * A connection begins: its numbers make room for the header. Each datagram has one of its own, which only version 2
- * knows.
+ * Chooses how the server gets the client's address. Called for every full-NAT request on the slow path.
+ *
+ * At the start of a TCP connection, shifts the sequence numbers by the length of the PROXY header, and returns that
+ * length. In all other cases returns 0. Every UDP datagram gets a header of its own, always of version 2, because
+ * version 1 does not support UDP.
  */
 __noinline int client_addr_begin(struct fnat_request *fnat)
 {
@@ -70,9 +84,10 @@ __noinline int client_addr_begin(struct fnat_request *fnat)
 	if (fnat->protocol != IPPROTO_TCP)
 		return 0;
 	/*
-	 * A new port is prepared whatever its first packet is: the server may still have a half-open connection there.
-	 * On another one, a SYN may be a stray one, so a header stays in its place until the server accepts the SYN.
-	 * Nor may it change the number that the SYN proxy waits for.
+	 * A newly assigned port is prepared whatever its first packet is, because the server may still have a half-open
+	 * connection on that port. On a port that is already in use, only a SYN starts the delivery again, with two
+	 * exceptions. The SYN may be a stray one, so an existing PROXY header keeps its position until the server
+	 * accepts the SYN. The SYN must also not change the sequence number that the SYN proxy is waiting for.
 	 */
 	if (delivery_state(lport) != DELIVERY_NEW &&
 	    (fnat->event != EV_SYN || lport->header_len ||
@@ -86,11 +101,17 @@ __noinline int client_addr_begin(struct fnat_request *fnat)
 	return length;
 }
 
-/* By how much this packet's sequence number is higher for the server. */
+/*
+ * Returns the offset to add to this packet's sequence number for the server. The offset includes the PROXY header's
+ * length, unless the packet comes before the header in the stream.
+ */
 static __always_inline __u32 client_addr_seq_delta(struct local_port *lport,
 						   struct fnat_request *fnat)
 {
-	/* A reset has to meet the number that the server expects; it may be about a connection before this one. */
+	/*
+	 * A SYN comes before the header. So does a reset at the client's first byte while the header has not been sent:
+	 * a reset must match exactly the number that the server expects, and it may be meant for an earlier connection.
+	 */
 	bool before_header =
 		fnat->event == EV_SYN || (fnat->event == EV_RST && !delivery_is_sent(lport) &&
 					  fnat->seq == lport->first_seq);
@@ -98,7 +119,9 @@ static __always_inline __u32 client_addr_seq_delta(struct local_port *lport,
 	return before_header ? lport->seq_delta - lport->header_len : lport->seq_delta;
 }
 
-/* So many bytes less may be in the client's segments. */
+/*
+ * Returns by how many bytes the client's MSS or MTU must shrink to leave space for the header, or 0 without a header.
+ */
 static __always_inline __u32 client_addr_reserve(struct local_port *lport)
 {
 	struct fnat_source *source = TABLE_AT(sources, lport->real_idx);
@@ -106,7 +129,10 @@ static __always_inline __u32 client_addr_reserve(struct local_port *lport)
 	return delivery_method(lport) && source ? source->header_reserve : 0;
 }
 
-/* What the server's packet says that it has received: the client's address, or not even the header's beginning. */
+/*
+ * Updates the delivery state from a server's segment. A SYN-ACK confirms where the client's stream starts. A later
+ * segment shows whether the server has received the client's address, or not even the start of the header.
+ */
 static __always_inline void client_addr_on_reply(struct local_port *lport, struct tcp_adjust *adj,
 						 struct parsed_headers *hdrs)
 {
@@ -117,6 +143,7 @@ static __always_inline void client_addr_on_reply(struct local_port *lport, struc
 				hdrs->ip_bytes > hdrs->header_len || hdrs->event == EV_FIN);
 }
 
+/* Records that the packet carries the client's address, unless the packet only had its payload removed. */
 static __always_inline void client_addr_on_sent(struct fnat_request *fnat)
 {
 	struct local_port *lport = TABLE_AT(local_ports, fnat->lport_slot);
@@ -132,7 +159,7 @@ static __always_inline bool client_addr_was_sent(struct fnat_request *fnat)
 	return lport && delivery_is_sent(lport);
 }
 
-/* Bytes in the other order, as a sum has them that begins at an odd place. */
+/* Swaps the two bytes of a 16-bit checksum, which gives the checksum of the same data at an odd offset. */
 static __always_inline __u32 csum_swap_bytes(__u32 sum)
 {
 	return (sum << 8 | sum >> 8) & 0xffff;
@@ -146,14 +173,14 @@ static __always_inline __u32 csum_fold16(__u64 sum)
 	return (half & 0xffff) + (half >> 16);
 }
 
-/* The sum over the header of TCP or UDP, in 32 bits; 0: it is cut off. */
+/* Returns the 32-bit one's complement sum of the TCP or UDP header, or 0 if the header is truncated. */
 __noinline int csum_l4_header(CTX_TYPE *ctx, __u32 l4, __u32 bytes)
 {
 	void *data = (void *)(long)ctx->data, *end = (void *)(long)ctx->data_end;
 	__u32 *word;
 	__u64 sum = 0;
 
-	OPTIMIZER_HIDE_VAR(data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(data); /* otherwise clang spills only 32 bits of the pointer to the stack */
 	OPTIMIZER_HIDE_VAR(end);
 	word = data + (l4 & 0x1ff);
 #pragma nounroll
@@ -168,8 +195,8 @@ __noinline int csum_l4_header(CTX_TYPE *ctx, __u32 l4, __u32 bytes)
 }
 
 /*
- * IP's header with another length above it, which was `before`. Returns what the checksum above covers of it: both
- * addresses.
+ * Updates the length in an IPv4 or IPv6 header whose payload changes from `before` to `after` bytes. Returns the sum of
+ * both addresses, which is their share of the TCP or UDP checksum, or 0 if the IPv6 header is truncated.
  */
 static __always_inline __u64 ip_set_payload_length(void *header, void *end, __u32 before,
 						   __u32 after)
@@ -192,8 +219,11 @@ static __always_inline __u64 ip_set_payload_length(void *header, void *end, __u3
 }
 
 /*
- * A TCP segment without its data gives up its FIN and urgent pointer, too. That pointer must not point into the PROXY
- * header, as servers take the urgent byte out of the stream. Returns what its sum changes by.
+ * Adjusts a TCP header for `length` inserted bytes, and returns the checksum difference. TOA makes the TCP header
+ * longer. A PROXY header makes the segment start that much earlier in the stream.
+ *
+ * The urgent pointer must not point into the PROXY header, because servers remove the urgent byte from the stream. A
+ * segment that loses its payload also loses its FIN and URG flags.
  */
 static __always_inline __u32 client_addr_patch_tcp(struct tcphdr *tcp, __u32 length,
 						   __u32 without_payload, __u32 addr_method)
@@ -219,8 +249,11 @@ static __always_inline __u32 client_addr_patch_tcp(struct tcphdr *tcp, __u32 len
 }
 
 /*
- * Changes the packet's headers to those that it has with the PROXY header in front of its data, or instead of them.
- * All but the checksum above IP, of which the hook knows whether it is complete. 0: it is cut off.
+ * Rewrites the IP and TCP or UDP headers for the bytes in client_addr_header_scratch(), which the hook inserts
+ * afterward. With `without_payload`, those bytes replace the payload. Returns 1, or 0 if the packet is truncated.
+ *
+ * The TCP or UDP checksum is left to the hook, because only the hook knows whether that checksum is complete or
+ * offloaded. The differences to apply are stored in the scratch area, with the position for the insertion.
  */
 __noinline int client_addr_patch_headers(CTX_TYPE *ctx, struct fnat_request *fnat,
 					 __u32 without_payload)
@@ -239,10 +272,10 @@ __noinline int client_addr_patch_headers(CTX_TYPE *ctx, struct fnat_request *fna
 	header->offset = fnat->addr_method == CLIENT_ADDR_TOA ? fnat->l4 + sizeof(struct tcphdr)
 							      : fnat->l3 + fnat->header_len;
 	header->payload_len = fnat->l4 + after - header->length - header->offset;
-	csum_diff = (__u32)csum_l4_header(ctx, fnat->l4, l4_header_len); /* a sum has no sign */
+	csum_diff = (__u32)csum_l4_header(ctx, fnat->l4, l4_header_len); /* the cast prevents sign extension */
 	data = (void *)(long)ctx->data;
 	end = (void *)(long)ctx->data_end;
-	OPTIMIZER_HIDE_VAR(data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(data); /* otherwise clang spills only 32 bits of the pointer to the stack */
 	OPTIMIZER_HIDE_VAR(end);
 	l4 = data + (fnat->l4 & 0x1ff);
 	data += fnat->l3 & 0x1f;
@@ -250,7 +283,10 @@ __noinline int client_addr_patch_headers(CTX_TYPE *ctx, struct fnat_request *fna
 		return 0;
 	csum_diff += ip_set_payload_length(data, end, before, after) + bpf_htons(before) +
 		     bpf_htons(fnat->protocol);
-	/* All that a checksum covers makes 0: so the data are the rest. */
+	/*
+	 * Everything that a valid checksum covers adds up to zero. The payload's sum therefore follows from the sum of
+	 * the headers, without reading the payload.
+	 */
 	data_sum = 0xffff & ~csum_fold16(csum_diff);
 	header->length_csum_diff = csum_fold32((__u64)(__u16)~bpf_htons(before) + bpf_htons(after));
 	csum_diff = 0;
@@ -272,7 +308,10 @@ __noinline int client_addr_patch_headers(CTX_TYPE *ctx, struct fnat_request *fna
 	return 1;
 }
 
-/* Writes what goes into this packet to client_addr_header_scratch(); 0: it is not known. */
+/*
+ * Writes the bytes to insert into this packet to client_addr_header_scratch(). A segment that only loses its payload
+ * gets an empty header. Returns false if the header cannot be built.
+ */
 static __always_inline bool client_addr_prepare_header(struct fnat_request *fnat,
 						       struct client_addr_header *header)
 {
@@ -283,8 +322,11 @@ static __always_inline bool client_addr_prepare_header(struct fnat_request *fnat
 }
 
 /*
- * The size of the fragments of a packet that had so many bytes before it got its header; 0: it leaves whole. Clients
- * of IPv6 cannot be asked for less than 1280 bytes (RFC 8201, 4), so on a narrow path they leave no room.
+ * Returns the MTU to which the packet must be fragmented after it has got its header, or 0 to send it unfragmented.
+ * `ip_bytes` is the packet's length without the header.
+ *
+ * An IPv6 client cannot be asked to send less than 1280 bytes (RFC 8201, 4). If the path to the server carries little
+ * more than that, the client leaves no space for the header, and the data plane has to fragment the packet itself.
  */
 __noinline int client_addr_frag_mtu(struct fnat_request *fnat, __u32 ip_bytes)
 {
@@ -303,13 +345,16 @@ __noinline int client_addr_frag_mtu(struct fnat_request *fnat, __u32 ip_bytes)
 	return ip_bytes <= min_mtu && ip_bytes + header->length > min_mtu ? min_mtu : 0;
 }
 
-/* Where the checksum above IP is. */
+/* Returns the offset of the TCP or UDP checksum in the frame. */
 static __always_inline __u32 fnat_csum_offset(struct fnat_request *fnat)
 {
 	return (fnat->l4 & 0x1ff) + (fnat->protocol == IPPROTO_UDP ? 6 : 16);
 }
 
-/* Is it the first fragment of a packet? The others could not move behind a header. */
+/*
+ * Returns whether the packet is the first fragment of a datagram. No header can be inserted into such a packet, because
+ * the offsets of the other fragments would have to move too.
+ */
 static __always_inline bool fnat_is_fragmented(CTX_TYPE *ctx, struct fnat_request *fnat)
 {
 	void *data = (void *)(long)ctx->data, *end = (void *)(long)ctx->data_end;

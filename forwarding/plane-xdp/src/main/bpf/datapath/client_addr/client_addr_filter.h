@@ -1,18 +1,25 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * client_addr_filter: decides what a client's segment carries to a server that is told the client's address.
+ * client_addr_filter: decides whether a client's TCP segment gets the client's address, loses its payload, or is
+ * dropped.
  *
- * in:       a segment whose numbers are the server's; its port
+ * A full-NAT server trusts the address in the PROXY header or in the TOA option (client_addr.h). A client could forge
+ * that address if it got bytes of its own in front of the header or in its place, for example by sending a segment
+ * whose sequence number is 28 below its first byte. This filter prevents that.
+ *
+ * PROGRAM_FNAT_REQUEST calls client_addr_filter_segment() on the slow path of both hooks, after it has translated the
+ * segment's sequence numbers to the server's.
+ *
+ * in:       a segment with the server's sequence numbers; its local port
  * out:      `addr_method` and `csum_diff` of struct fnat_request
  * maps:     local_ports (read); those of client_addr_options
  * verdicts: too_big: fragments that cannot carry the address; malformed; contended; unsolicited
  *
- * No byte of the client may get in front of the PROXY header or into its place. A segment that could do that goes
- * on without its data, so that the server still answers, and an honest client sends the data again:
- *
+ * The following segments are forwarded without their payload. The server still responds to them, and an honest client
+ * retransmits the payload:
  *   - a SYN with data;
- *   - any segment before the server's SYN-ACK has said where the stream begins;
- *   - one whose data, FIN or urgent pointer reach into a header that the server has not acknowledged.
+ *   - any segment that arrives before the server's SYN-ACK has confirmed where the stream starts;
+ *   - a segment whose data, FIN or urgent pointer reaches into a header that the server has not acknowledged.
  */
 #ifndef SLUICE_CLIENT_ADDR_FILTER_H
 #define SLUICE_CLIENT_ADDR_FILTER_H
@@ -20,7 +27,10 @@
 #include "client_addr.h"
 #include "client_addr_options.h"
 
-/* A later fragment of IPv4 that could overwrite the TCP header (RFC 1858). IPv6 forbids overlaps (RFC 8200, 4.5). */
+/*
+ * Returns whether a non-first IPv4 fragment could overwrite the TCP header during reassembly (RFC 1858). IPv6 needs no
+ * such check, because it forbids overlapping fragments (RFC 8200, 4.5).
+ */
 static __always_inline bool client_addr_frag_overlaps_tcp(CTX_TYPE *ctx, struct fnat_request *fnat)
 {
 	struct iphdr *ip = (void *)(long)ctx->data + (fnat->l3 & 0x1f);
@@ -32,9 +42,11 @@ static __always_inline bool client_addr_frag_overlaps_tcp(CTX_TYPE *ctx, struct 
 }
 
 /*
- * The port was copied from another plane, which may have got the server's SYN-ACK since. An ACK without the header
- * would complete the handshake, and no SYN-ACK would ever say where the stream begins. Without it the server repeats
- * its SYN-ACK.
+ * Returns whether the segment must be dropped because this director has missed the server's SYN-ACK.
+ *
+ * That happens when the local port was copied from another data plane during the handshake, and the SYN-ACK went to
+ * that plane. The client's ACK would complete the handshake without the PROXY header, and no further SYN-ACK would ever
+ * confirm where the stream starts. If the ACK is dropped, the server retransmits its SYN-ACK.
  */
 static __always_inline bool client_addr_missed_synack(struct local_port *lport,
 						      struct fnat_request *fnat)
@@ -45,8 +57,11 @@ static __always_inline bool client_addr_missed_synack(struct local_port *lport,
 }
 
 /*
- * Until its SYN-ACK, the server may still have the connection of the port's last client. It would take these data for
- * that client's, as it reads the option only once. Behind a PROXY header client_addr_choose_method() removes them.
+ * Returns whether a TOA connection sends data before the server's SYN-ACK. Such a segment is dropped.
+ *
+ * Until its SYN-ACK, the server may still have the connection of the port's previous client. The server reads the
+ * option only once per connection, so it would attribute the data to that client. With a PROXY header,
+ * client_addr_choose_method() removes the data instead.
  */
 static __always_inline bool client_addr_is_early_for_toa(struct local_port *lport,
 							 struct fnat_request *fnat)
@@ -56,7 +71,15 @@ static __always_inline bool client_addr_is_early_for_toa(struct local_port *lpor
 	       fnat->event != EV_SYN && fnat->event != EV_RST;
 }
 
-/* CLIENT_ADDR_… for a segment with so many bytes of data. */
+/*
+ * Decides what happens to a segment with `bytes` bytes of payload. Returns the connection's CLIENT_ADDR_… method if the
+ * segment gets the client's address, CLIENT_ADDR_STRIP_PAYLOAD if it loses its payload, or CLIENT_ADDR_NONE if it needs
+ * neither.
+ *
+ * `distance` is the number of bytes by which the segment starts before the client's first byte. For a segment that
+ * starts later, it wraps around to a large number. After a FIN or reset, a segment that the server could take for a SYN
+ * cookie gets TOA again, because it might open a new socket (server_cookie.h).
+ */
 static __always_inline __u32 client_addr_choose_method(struct local_port *lport,
 						       struct fnat_request *fnat,
 						       struct tcphdr *tcp, __u32 bytes)
@@ -85,7 +108,11 @@ static __always_inline __u32 client_addr_choose_method(struct local_port *lport,
 										: CLIENT_ADDR_NONE;
 }
 
-/* VERDICT_CONTINUE, or why the packet is dropped. The caller corrects the checksum by fnat->csum_diff. */
+/*
+ * Applies all rules of this file to one request, and erases TCP options that could falsify the address. Stores the
+ * decision in fnat->addr_method. Returns VERDICT_CONTINUE, or the verdict with which the packet is dropped. The caller
+ * must apply fnat->csum_diff to the TCP checksum.
+ */
 __noinline int client_addr_filter_segment(CTX_TYPE *ctx, struct fnat_request *fnat)
 {
 	struct local_port *lport;
@@ -118,7 +145,7 @@ __noinline int client_addr_filter_segment(CTX_TYPE *ctx, struct fnat_request *fn
 	ctx_pull(ctx, fnat->l3 + fnat->header_len);
 	data = (void *)(long)ctx->data;
 	end = (void *)(long)ctx->data_end;
-	OPTIMIZER_HIDE_VAR(data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(data); /* otherwise clang spills only 32 bits of the pointer to the stack */
 	OPTIMIZER_HIDE_VAR(end);
 	l4_header_len = fnat->header_len - (fnat->l4 - fnat->l3);
 	tcp = data + (fnat->l4 & 0x1ff);
@@ -128,7 +155,10 @@ __noinline int client_addr_filter_segment(CTX_TYPE *ctx, struct fnat_request *fn
 		client_addr_choose_method(lport, fnat, tcp, fnat->ip_bytes - fnat->header_len);
 	if (fnat->addr_method == CLIENT_ADDR_STRIP_PAYLOAD)
 		stats_count_event(EVENT_UNTOLD);
-	/* Also data that get the header: tc may send a copy of a large frame without it. */
+	/*
+	 * A segment without the PROXY header must not pass as a SYN cookie at the server. The same applies to data that
+	 * does get the header, because tc may also send a copy of a GSO frame without the header.
+	 */
 	if (lport->header_len &&
 	    (fnat->addr_method != delivery_method(lport) || fnat->ip_bytes > fnat->header_len))
 		fnat->csum_diff =

@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * client_addr_header: what tells a server who its client is, as bytes: the PROXY protocol's header or the option TOA.
+ * client_addr_header: encodes a client's address as a PROXY protocol header (version 1 or 2) or as the TCP option TOA.
  *
- * in:       a connection with full NAT, the form
- * out:      the bytes, and how many they are
+ * A full-NAT server sees only the director's local address, and learns the client's address from these bytes. A PROXY
+ * header also names the VIP and port to which the client connected. client_addr.h calls client_addr_build_header() on
+ * the slow path: once at the start of a TCP connection to get the header's length, and again for each packet that
+ * carries the header. The bytes are built in per-CPU scratch memory, from which the hook copies them into the packet.
+ *
+ * in:       a full-NAT connection; the format (CLIENT_ADDR_…)
+ * out:      the encoded bytes and their length
  * maps:     client_headers; local_ports (read); those of nat_vip
  * verdicts: none
  */
@@ -14,20 +19,25 @@
 #include "../nat/nat_vip.h"
 #include "../packet/tcp_adjust.h"
 
-/* Version 1 takes 107 bytes at most. A multiple of four, as it is summed up in words. */
+/*
+ * A version 1 header has at most 107 bytes. The size is a multiple of 4, because the checksum is added up in 32-bit
+ * words.
+ */
 #define CLIENT_ADDR_BUFFER_SIZE 128
 
+/* The bytes to insert into the current packet, and the changes that the insertion causes. */
 struct client_addr_header {
-	__u8 bytes[CLIENT_ADDR_BUFFER_SIZE]; /* zeros behind it */
+	__u8 bytes[CLIENT_ADDR_BUFFER_SIZE]; /* the encoded header, padded with zeros */
+	/* The number of bytes to insert. */
 	__u32 length;
-	/* How a segment changes with it. */
-	__u32 offset;     /* its place in the frame */
-	__u32 payload_len;   /* bytes behind it */
-	__u32 csum_diff; /* of what TCP's checksum covers in the segment */
-	__u32 length_csum_diff; /* and of the length that it covers, too */
+	/* client_addr_patch_headers() writes the following fields for the hook. */
+	__u32 offset;     /* offset in the frame at which the bytes are inserted */
+	__u32 payload_len;   /* bytes of the packet that follow the insertion */
+	__u32 csum_diff; /* checksum difference of the TCP or UDP header and payload */
+	__u32 length_csum_diff; /* checksum difference of the length in the pseudo-header */
 };
 
-/* 0 -> a processor has one packet at a time. */
+/* Scratch memory. One entry per CPU is enough, because a CPU processes one packet at a time. */
 PERCPU_MAP(client_headers, struct client_addr_header, 1);
 
 static __always_inline struct client_addr_header *client_addr_header_scratch(void)
@@ -43,7 +53,7 @@ static __always_inline void client_addr_put_byte(struct client_addr_header *head
 	header->length++;
 }
 
-/* A number in decimal, without zeros in front; and what follows it. */
+/* Appends a number of up to five digits in decimal, without leading zeros, and then the character `separator`. */
 __noinline int client_addr_put_decimal(__u32 value, __u32 separator)
 {
 	struct client_addr_header *header = client_addr_header_scratch();
@@ -64,12 +74,13 @@ __noinline int client_addr_put_decimal(__u32 value, __u32 separator)
 	return 1;
 }
 
+/* Returns the 16-bit group `i` (0 to 7) of an IPv6 address, in host byte order. */
 static __always_inline __u32 ipv6_address_group(struct address *a, __u32 i)
 {
 	return bpf_ntohl(a->word[i / 2 & 3]) >> (i & 1 ? 0 : 16) & 0xffff;
 }
 
-/* A group of an IPv6 address, without zeros in front. */
+/* Appends one 16-bit group of an IPv6 address in hexadecimal, without leading zeros. */
 __noinline int client_addr_put_hex_group(__u32 group)
 {
 	struct client_addr_header *header = client_addr_header_scratch();
@@ -86,7 +97,10 @@ __noinline int client_addr_put_hex_group(__u32 group)
 	return 1;
 }
 
-/* An IPv6 address as RFC 5952 has it: the first of the longest runs of zeros is left out. */
+/*
+ * Appends an IPv6 address in the text form of RFC 5952, and then a space. The longest run of two or more zero groups
+ * becomes "::". If several runs are equally long, the first is chosen.
+ */
 __noinline int client_addr_put_ipv6(struct address *a)
 {
 	struct client_addr_header *header = client_addr_header_scratch();
@@ -119,6 +133,7 @@ __noinline int client_addr_put_ipv6(struct address *a)
 	return 1;
 }
 
+/* Appends an IPv4 address in dotted decimal, and then a space. */
 static __always_inline void client_addr_put_ipv4(__u32 address)
 {
 	address = bpf_ntohl(address);
@@ -128,14 +143,14 @@ static __always_inline void client_addr_put_ipv4(__u32 address)
 	client_addr_put_decimal(address & 255, ' ');
 }
 
-/* Version 1: PROXY TCP4 198.51.100.1 192.0.2.10 40000 80 */
+/* Builds the text header of PROXY protocol version 1, such as "PROXY TCP4 198.51.100.1 192.0.2.10 40000 80\r\n". */
 static __always_inline void client_addr_build_proxy_v1(struct client_addr_header *header,
 						       struct nat_lookup *nat, __u32 family)
 {
 	__u32 *word = (__u32 *)header->bytes;
 
-	word[0] = bpf_htonl(0x50524f58); /* PROX */
-	word[1] = bpf_htonl(0x59205443); /* Y TC */
+	word[0] = bpf_htonl(0x50524f58); /* "PROX" */
+	word[1] = bpf_htonl(0x59205443); /* "Y TC" */
 	header->length = 8;
 	client_addr_put_byte(header, 'P');
 	client_addr_put_byte(header, family == FAMILY_IPV6 ? '6' : '4');
@@ -152,7 +167,10 @@ static __always_inline void client_addr_build_proxy_v1(struct client_addr_header
 	client_addr_put_byte(header, '\n');
 }
 
-/* Version 2. */
+/*
+ * Builds the binary header of PROXY protocol version 2: a signature of 12 bytes, a word with the command, family,
+ * protocol and length, then both addresses and both ports.
+ */
 static __always_inline void client_addr_build_proxy_v2(struct client_addr_header *header,
 						       struct nat_lookup *nat, __u32 family)
 {
@@ -178,7 +196,7 @@ static __always_inline void client_addr_build_proxy_v2(struct client_addr_header
 	header->length = 28;
 }
 
-/* TOA, as Alibaba's LVS and DPVS write it. */
+/* Builds the TOA option in the format of Alibaba's LVS and of DPVS: kind, length, client port and client address. */
 static __always_inline void client_addr_build_toa(struct client_addr_header *header,
 						  struct nat_lookup *nat, __u32 family)
 {
@@ -191,7 +209,10 @@ static __always_inline void client_addr_build_toa(struct client_addr_header *hea
 	__builtin_memcpy(word + 1, &nat->key.client, sizeof(struct address));
 }
 
-/* Writes what tells of this connection's client: its length, or 0. */
+/*
+ * Builds the header or option for this connection's client in client_addr_header_scratch(). Returns its length in
+ * bytes, or 0 if the local port or the VIP is unknown. Overwrites nat_lookup_scratch().
+ */
 __noinline int client_addr_build_header(struct fnat_request *fnat, __u32 addr_method)
 {
 	struct client_addr_header *header = client_addr_header_scratch();

@@ -1,15 +1,21 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * client_addr_options: the TCP options of a client whose server is told its address.
+ * client_addr_options: erases TCP options with which a client could falsify its address, and makes space for TOA.
+ *
+ * This applies to full-NAT connections whose server gets the client's address from a PROXY header or from the TCP
+ * option TOA (client_addr.h). On the slow path, client_addr_filter.h calls client_addr_erase_options() for every
+ * segment that has options other than timestamps. The hook calls client_addr_fit_toa() just before it inserts TOA.
  *
  * in:       a segment on its way to the server
- * out:      the segment without options that could falsify the address, and with room for TOA; the change of its sum
+ * out:      the segment without the dangerous options, and with space for TOA; the checksum difference
  * maps:     segments, client_headers
  * verdicts: none
  *
- * Three options become NOPs. The client's own TOA would name another address. With Fast Open (RFC 7413) the server
- * makes its socket from the SYN, which has no TOA. With Multipath TCP (RFC 8684) the client decides where each byte
- * of the stream goes, so it could put its own in front of the PROXY header.
+ * Three options are overwritten with NOPs:
+ *   - TOA, because an option that the client sends itself could name any address;
+ *   - Fast Open (RFC 7413), because the server would create its socket from the SYN, which carries no TOA;
+ *   - Multipath TCP (RFC 8684), because it lets the client choose each byte's position in the stream, so the client
+ *     could put its own bytes in front of the PROXY header.
  */
 #ifndef SLUICE_CLIENT_ADDR_OPTIONS_H
 #define SLUICE_CLIENT_ADDR_OPTIONS_H
@@ -22,11 +28,14 @@
 #define MAX_TCP_OPTION_BYTES 40
 #define MAX_TCP_HEADER_LEN 60
 
-/* Two NOPs, and the kind and length of timestamps: how nearly all stacks begin their options (RFC 7323, A). */
+/*
+ * Two NOPs, then the kind and length of the timestamp option. Nearly all stacks start their options this way (RFC 7323,
+ * appendix A).
+ */
 #define TCP_ALIGNED_TIMESTAMPS 0x0101080a
 #define FOUR_NOPS 0x01010101
 
-/* Does the segment have no options, or only timestamps? */
+/* Returns whether the segment has no options or only timestamps, so that nothing needs to be erased. */
 static __always_inline bool tcp_has_common_options(struct tcphdr *tcp, void *end)
 {
 	__u32 *option = (__u32 *)(tcp + 1);
@@ -38,8 +47,12 @@ static __always_inline bool tcp_has_common_options(struct tcphdr *tcp, void *end
 }
 
 /*
- * Skips one option, or erases one byte of it; `remaining` counts the bytes left to erase. 0: there are no more. A function
- * of its own for the verifier, like tcp_adjust_next_option().
+ * Performs one step of client_addr_erase_options(): skips a harmless option, or overwrites one byte of a dangerous
+ * option with a NOP. adj->remaining counts the bytes left to erase. Returns 1 to continue, or 0 at the end of the
+ * options.
+ *
+ * Like tcp_adjust_next_option(), this is a global function, so that the verifier checks it once instead of once for
+ * each offset at which an option may start.
  */
 __noinline int client_addr_erase_option_byte(CTX_TYPE *ctx, __u32 l4)
 {
@@ -48,7 +61,7 @@ __noinline int client_addr_erase_option_byte(CTX_TYPE *ctx, __u32 l4)
 	__u32 shift;
 	__u8 *byte;
 
-	OPTIMIZER_HIDE_VAR(data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(data); /* otherwise clang spills only 32 bits of the pointer to the stack */
 	OPTIMIZER_HIDE_VAR(end);
 	if (!adj || adj->option_offset >= adj->header_len)
 		return 0;
@@ -62,7 +75,10 @@ __noinline int client_addr_erase_option_byte(CTX_TYPE *ctx, __u32 l4)
 			return 0;
 		if (kind != TCP_OPTION_NOP)
 			length = (void *)(byte + 2) <= end ? byte[1] : 0;
-		/* Servers may read on differently behind an impossible length, so the rest goes. */
+		/*
+		 * A server might continue parsing differently after an invalid length, so all remaining options are
+		 * erased.
+		 */
 		if (kind != TCP_OPTION_NOP &&
 		    (length < 2 || adj->option_offset + length > adj->header_len)) {
 			length = adj->header_len - adj->option_offset;
@@ -81,7 +97,7 @@ __noinline int client_addr_erase_option_byte(CTX_TYPE *ctx, __u32 l4)
 	return 1;
 }
 
-/* Erases those options from a header of so many bytes. Returns the change of its sum. */
+/* Erases TOA, Fast Open and Multipath TCP from a TCP header of `bytes` bytes. Returns the checksum difference. */
 __noinline int client_addr_erase_options(CTX_TYPE *ctx, __u32 l4, __u32 bytes)
 {
 	struct tcp_adjust *adj = tcp_adjust_scratch();
@@ -100,9 +116,12 @@ __noinline int client_addr_erase_options(CTX_TYPE *ctx, __u32 l4, __u32 bytes)
 }
 
 /*
- * Where TOA does not fit beside the client's options, all but the timestamps give way. The header then gets its
- * greatest length: the first bytes of the new options remain in client_addr_header_scratch() to be inserted, and the others
- * overwrite the old ones here. Returns the change of the sum.
+ * Makes space for TOA if it does not fit beside the client's options. Returns the checksum difference, or 0 if TOA
+ * fits.
+ *
+ * All of the client's options except the timestamps are discarded, and the TCP header grows to its maximum of 60 bytes.
+ * The 40 bytes of new options (TOA, timestamps and NOPs) are split in two. The first part stays in
+ * client_addr_header_scratch() for the hook to insert, and the second part overwrites the old options here.
  */
 __noinline int client_addr_fit_toa(CTX_TYPE *ctx, struct fnat_request *fnat)
 {
@@ -128,7 +147,7 @@ __noinline int client_addr_fit_toa(CTX_TYPE *ctx, struct fnat_request *fnat)
 	header->length = MAX_TCP_HEADER_LEN - l4_header_len;
 	data = (void *)(long)ctx->data;
 	end = (void *)(long)ctx->data_end;
-	OPTIMIZER_HIDE_VAR(data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(data); /* otherwise clang spills only 32 bits of the pointer to the stack */
 	OPTIMIZER_HIDE_VAR(end);
 	option = data + (fnat->l4 & 0x1ff) + sizeof(struct tcphdr);
 	word += header->length / 4 & 7;

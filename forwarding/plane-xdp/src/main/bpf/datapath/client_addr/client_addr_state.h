@@ -1,20 +1,27 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * client_addr_state: how far the client's address has come on its way to the server, by the PROXY protocol or TOA.
+ * client_addr_state: the state machine that tracks whether a full-NAT server has received its client's address.
  *
- * in:       what client_addr.h and server_cookie.h read in the segments of both sides
- * out:      the state by which client_addr_filter.h decides what a segment carries
+ * The data plane inserts the address into the client's segments, as a PROXY protocol header or as the TCP option TOA
+ * (client_addr.h). A segment can be lost, so the address must be sent again until the server confirms it. The state of
+ * this "delivery" is stored in bits of the connection's struct local_port, and only this file writes those bits. The
+ * slow path of full NAT makes the transitions, and the fast path only reads the state. Requests and replies may run on
+ * different CPUs, and replies take no lock.
+ *
+ * in:       what client_addr.h and server_cookie.h read from the segments of both sides
+ * out:      the state from which client_addr_filter.h decides what a segment carries
  * maps:     local_ports (read, write)
  * verdicts: none
  *
- *   any         -> NONE, NEW          delivery_reset(): a connection begins
- *   NEW         -> UNCONFIRMED, NONE  delivery_begin(): its first segment; without a PROXY header also any later SYN
- *   UNCONFIRMED -> DUE                delivery_confirm_first_seq(): a SYN-ACK; also from SENT and DONE
- *   DUE         -> SENT               delivery_mark_sent(): a segment has carried the address
- *   SENT        -> DUE                delivery_on_ack(): the server has nothing of the header
- *   DUE, SENT   -> DONE               delivery_on_ack(): it has all of it; TOA: it has a socket
+ *   any           -> NONE, NEW          delivery_reset(): a connection starts
+ *   NEW           -> UNCONFIRMED, NONE  delivery_begin(): the first segment, or a later SYN if there is no PROXY header
+ *   UNCONFIRMED   -> PENDING            delivery_confirm_first_seq(): a SYN-ACK; also from SENT and DONE
+ *   PENDING       -> SENT               delivery_mark_sent(): a segment has carried the address
+ *   SENT          -> PENDING            delivery_on_ack(): the server has received none of the header
+ *   PENDING, SENT -> DONE               delivery_on_ack(): the server has the whole header, or with TOA a socket
  *
- * Only the server's segments lead to DUE and DONE: a client may send any numbers.
+ * Only the server's segments lead to PENDING and DONE, because a client can send any sequence numbers it likes. See
+ * also docs/development/full-nat.md.
  */
 #ifndef SLUICE_CLIENT_ADDR_STATE_H
 #define SLUICE_CLIENT_ADDR_STATE_H
@@ -22,19 +29,26 @@
 #include "../../include/maps.h"
 
 enum delivery_state {
-	DELIVERY_NONE,	      /* the server is not told */
-	DELIVERY_NEW,	      /* the method is not chosen yet. UDP stays here: each datagram has a header */
-	DELIVERY_UNCONFIRMED, /* only the client has said where its stream begins */
+	DELIVERY_NONE,	      /* the server does not get the client's address */
+	DELIVERY_NEW,	      /* no method is chosen yet; UDP stays here, as each datagram gets a header */
+	DELIVERY_UNCONFIRMED, /* no SYN-ACK has confirmed where the client's stream starts */
+	/* The start of the stream is confirmed, and the address has yet to be sent. */
 	DELIVERY_PENDING,
+	/* A segment has carried the address, but the server has not acknowledged it. */
 	DELIVERY_SENT,
+	/* The server has received the address. */
 	DELIVERY_DONE,
 };
 
-/* A state as planes exchange it: the bits DELIVERY_BITS of `addr_flags`, and one that versions without it ignore. */
+/*
+ * The state as data planes exchange it in sync and in upgrades. SENT and UNACKED are among the DELIVERY_BITS of
+ * `addr_flags`. UNCONFIRMED is an additional bit, which versions that do not know it ignore.
+ */
 #define DELIVERY_BIT_UNCONFIRMED 0x100
 #define DELIVERY_BIT_SENT 0x1000
 #define DELIVERY_BIT_UNACKED 0x2000
 
+/* Decodes the state from the bits of the local port. */
 static __always_inline enum delivery_state delivery_state(const struct local_port *lport)
 {
 	if (lport->unconfirmed)
@@ -44,43 +58,49 @@ static __always_inline enum delivery_state delivery_state(const struct local_por
 	return lport->addr_method ? DELIVERY_DONE : DELIVERY_NONE;
 }
 
-/* CLIENT_ADDR_…; nothing in NONE and NEW. */
+/* Returns the connection's CLIENT_ADDR_… method, which is CLIENT_ADDR_NONE in the states NONE and NEW. */
 static __always_inline __u32 delivery_method(const struct local_port *lport)
 {
 	return lport->addr_method;
 }
 
-/* UNCONFIRMED, DUE or SENT. */
+/* Returns whether the server has yet to acknowledge the address: the state is UNCONFIRMED, PENDING or SENT. */
 static __always_inline bool delivery_is_unacked(const struct local_port *lport)
 {
 	return lport->addr_unacked;
 }
 
-/* NONE or DONE. */
+/* Returns whether nothing is left to deliver: the state is NONE or DONE. */
 static __always_inline int delivery_is_finished(const struct local_port *lport)
 {
 	return !lport->addr_unacked && !lport->unconfirmed;
 }
 
-/* SENT, or DONE after that. */
+/* Returns whether a segment has carried the address: the state is SENT, or DONE after SENT. */
 static __always_inline bool delivery_is_sent(const struct local_port *lport)
 {
 	return lport->addr_sent;
 }
 
-/* That of the server's last SYN-ACK: server_cookie.h */
+/* Returns the cookie of the server's last SYN-ACK (server_cookie.h). The field that holds it depends on the state. */
 static __always_inline __u32 delivery_server_cookie(const struct local_port *lport)
 {
 	return lport->addr_unacked ? lport->early_cookie : lport->cookie;
 }
 
-/* Changes these bits by one write, so that the other side's processor sees no mixture of two states. */
+/*
+ * Changes the bits in `mask` with a single write, so that the CPU that handles the other direction never sees a mixture
+ * of two states.
+ */
 static __always_inline void delivery_write_bits(struct local_port *lport, __u32 mask, __u32 value)
 {
 	lport->addr_flags = (lport->addr_flags & ~mask) | (value & mask);
 }
 
-/* enabled: the server learns who its clients are, or the SYN proxy needs `first_seq`. */
+/*
+ * Resets the state for a new connection: to NEW if `enabled`, otherwise to NONE. `enabled` means that the server gets
+ * the client's address, or that the SYN proxy needs `first_seq`.
+ */
 static __always_inline void delivery_reset(struct local_port *lport, int enabled)
 {
 	lport->header_len = 0;
@@ -89,7 +109,10 @@ static __always_inline void delivery_reset(struct local_port *lport, int enabled
 	delivery_write_bits(lport, DELIVERY_BITS, 0);
 }
 
-/* Makes room for a header of this length. first_seq: the client's first byte, which the SYN proxy needs in NONE, too. */
+/*
+ * Enters UNCONFIRMED, or NONE if `method` is CLIENT_ADDR_NONE, and shifts the sequence numbers for a header of `length`
+ * bytes. `first_seq` is the sequence number of the client's first byte, which the SYN proxy also needs in NONE.
+ */
 static __always_inline void delivery_begin(struct local_port *lport, __u32 method, __u32 length,
 					   __u32 first_seq)
 {
@@ -101,19 +124,25 @@ static __always_inline void delivery_begin(struct local_port *lport, __u32 metho
 	lport->unconfirmed = !!method;
 }
 
-/* A SYN-ACK's cookie; delivery_confirm_first_seq() follows. */
+/* Stores the cookie of a SYN-ACK. The caller must call delivery_confirm_first_seq() afterward. */
 static __always_inline void delivery_store_cookie(struct local_port *lport, __u32 cookie)
 {
 	lport->early_cookie = cookie;
 }
 
-/* Makes the cookies of earlier SYN-ACKs useless to the client. */
+/*
+ * Adds a new random offset to the server's sequence numbers, so that the client cannot use the cookies of earlier
+ * SYN-ACKs.
+ */
 static __always_inline void delivery_randomize_reply_seq(struct local_port *lport)
 {
 	lport->reply_seq_delta = bpf_get_prandom_u32();
 }
 
-/* The server's SYN-ACK says which is the client's first byte, as the client counts. */
+/*
+ * Enters PENDING on the server's SYN-ACK. `first_seq` is the number that the SYN-ACK acknowledges, which is that of the
+ * client's first byte, in the client's sequence space.
+ */
 static __always_inline void delivery_confirm_first_seq(struct local_port *lport, __u32 first_seq)
 {
 	if (!delivery_method(lport))
@@ -129,6 +158,7 @@ static __always_inline void delivery_mark_sent(struct local_port *lport)
 		lport->addr_sent = 1;
 }
 
+/* Enters DONE. The cookie moves into the union of `first_seq`, which frees its old field for `last_tsval`. */
 static __always_inline void delivery_finish(struct local_port *lport)
 {
 	lport->addr_unacked = 0;
@@ -136,8 +166,12 @@ static __always_inline void delivery_finish(struct local_port *lport)
 }
 
 /*
- * The server expects this byte next, as the client counts. has_socket: the segment has data or a FIN; a half-open
- * connection sends empty ACKs, too.
+ * Updates the state from a server's acknowledgment. `ack_seq` is the next byte that the server expects, in the client's
+ * sequence space, so `missing` is the number of header bytes that the server lacks. `missing` wraps around to a large
+ * number once the server acknowledges the client's data.
+ *
+ * `has_socket` means that the segment has data or a FIN. An empty ACK that acknowledges no data does not prove that a
+ * socket exists, because a half-open connection sends such ACKs too.
  */
 static __always_inline void delivery_on_ack(struct local_port *lport, __u32 ack_seq,
 					    bool has_socket)
@@ -156,14 +190,20 @@ static __always_inline void delivery_on_ack(struct local_port *lport, __u32 ack_
 	}
 }
 
-/* Keeps the timestamp of the client's FIN or reset for lport_continue_sequence(), unless the cookie needs its place. */
+/*
+ * Saves the TCP timestamp of the client's FIN or reset for lport_continue_sequence(). Does nothing while the address is
+ * unacknowledged, because the cookie then occupies the same union.
+ */
 static __always_inline void delivery_store_last_tsval(struct local_port *lport, __u32 tsval)
 {
 	if (!lport->addr_unacked)
 		lport->last_tsval = tsval;
 }
 
-/* Another plane's state. The last two are the unions, whatever they hold in that state. */
+/*
+ * Restores the state that another data plane has exported. `first_seq` and `last_tsval` are the raw values of the two
+ * unions, whatever these hold in that state.
+ */
 static __always_inline void delivery_import(struct local_port *lport, __u32 delivery_bits,
 					    __u32 header_len, __u32 first_seq, __u32 last_tsval)
 {

@@ -1,27 +1,37 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * conn_filter: a Bloom filter of connections. One word shows that a flow is certainly neither in the main
- * table nor half open outside its first places.
+ * conn_filter: a Bloom filter that shows, without a table lookup, that a flow has no connection entry.
+ *
+ * A SYN nearly always belongs to a new connection, and searching the main table for it would cost two cache misses. The
+ * filter needs only a few bits per entry, so it stays in the CPU caches, and a test reads a single 64-bit word. It
+ * covers all entries of the main table, and those half-open connections that are outside their first two sets
+ * (conn_sets.h).
+ *
+ * Both the fast and the slow path use the filter: insert.h adds flows, open.h tests SYNs, and table.h uses it to skip
+ * the sets that rarely hold an entry.
  *
  * in:       a flow's hash
- * out:      0: it is not there; which sets have to be looked at
+ * out:      whether the flow may have an entry; which sets have to be searched
  * maps:     presence (read, atomics), config (read)
  * verdicts: none
  *
- * A SYN nearly always belongs to no entry, and looking into the table costs two cache misses. The
- * filter has a few bits for each entry and stays in the processor's caches. There are two filters:
- * programs mark both before they make an entry, and read one; Java clears the other, marks the live
- * entries in it, and exchanges them (ConnectionFilter.java). A filter's size follows the number of
- * connections when it is cleared.
+ * Flows cannot be removed from a Bloom filter, so there are two filters. The programs add a flow to both before they
+ * create its entry, and read only the active filter. The daemon clears the other filter, adds the live entries to it,
+ * and swaps the two (ConnectionFilter.java). When a filter is cleared, its size is adapted to the number of
+ * connections.
  */
 #ifndef SLUICE_CONN_FILTER_H
 #define SLUICE_CONN_FILTER_H
 
 #include "conn_sets.h"
 
-/* filter * (sets / 8) + byte / 8 -> eight bytes of a filter; programs and Java, by atomics. */
+/*
+ * Both filters as 64-bit words, at the index filter * (sets / 8) + byte / 8. The programs and the daemon set bits with
+ * atomics.
+ */
 DEFINE_TABLE(presence, __u64);
 
+/* Returns the word that holds the flow's bits in filter 0 or 1. */
 static __always_inline __u64 *conn_filter_word(__u64 hash, __u32 filter)
 {
 	__u32 byte = conn_set_hash(hash, 0) & READ_ONCE(config.filter_bytes[filter & 1]);
@@ -30,7 +40,7 @@ static __always_inline __u64 *conn_filter_word(__u64 hash, __u32 filter)
 	return TABLE_AT(presence, index);
 }
 
-/* Reads a flow's word early, so that its cache miss overlaps with others. */
+/* Prefetches the flow's word, so that its cache miss overlaps with other misses. */
 static __always_inline void conn_filter_prefetch(__u64 hash, __u32 filter)
 {
 	__u64 *word = conn_filter_word(hash, filter);
@@ -39,14 +49,20 @@ static __always_inline void conn_filter_prefetch(__u64 hash, __u32 filter)
 		(void)READ_ONCE(*word);
 }
 
-/* Three bits of a word. With eight entries in each word, 1 of 30 unknown flows looks known. */
+/*
+ * Returns the three bits that represent a flow in its word. With eight entries per word, 1 of 30 unknown flows is a
+ * false positive.
+ */
 static __always_inline __u64 conn_filter_bits(__u64 hash)
 {
 	hash *= SECOND_HASH;
 	return 1ULL << (hash >> 58) | 1ULL << (hash >> 52 & 63) | 1ULL << (hash >> 46 & 63);
 }
 
-/* Three more, of an entry that found both of its sets full: there are few, and many places to look at. */
+/*
+ * Returns the bits of an entry in an overflow set: the usual three, and three more. Few entries overflow, and a false
+ * positive is expensive, because it means searching up to 16 sets.
+ */
 static __always_inline __u64 conn_filter_overflow_bits(__u64 hash)
 {
 	__u64 more = hash * SECOND_HASH;
@@ -55,6 +71,7 @@ static __always_inline __u64 conn_filter_overflow_bits(__u64 hash)
 	       1ULL << (more >> 28 & 63);
 }
 
+/* Returns whether all of `bits` are set in the flow's word of the active filter. */
 static __always_inline bool conn_filter_test(__u64 hash, __u64 bits)
 {
 	__u64 *word = conn_filter_word(hash, READ_ONCE(config.active_filter));
@@ -67,6 +84,7 @@ static __always_inline bool conn_filter_may_contain(__u64 hash)
 	return conn_filter_test(hash, conn_filter_bits(hash));
 }
 
+/* Sets `bits` in both filters. A word that already has them is not written, which keeps its cache line shared. */
 static __always_inline void conn_filter_set(__u64 hash, __u64 bits)
 {
 #pragma unroll
@@ -83,7 +101,10 @@ static __always_inline void conn_filter_add(__u64 hash)
 	conn_filter_set(hash, conn_filter_bits(hash));
 }
 
-/* The places, as bits, where a flow's entry may lie now. */
+/*
+ * Returns the sets that may currently hold the flow's entry, as a bit mask of choices (conn_sets.h). The two primary
+ * sets are always included, and the other sets only if the filter contains the flow.
+ */
 static __always_inline __u32 conn_possible_choices(enum conn_table table, __u64 hash)
 {
 	__u32 choices = CHOICES_PRIMARY, overflow = 0, others = CHOICES_EMBRYO;

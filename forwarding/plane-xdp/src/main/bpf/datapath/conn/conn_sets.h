@@ -1,26 +1,33 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * conn_sets: the sets of the connection tables that a flow's entry may be in.
+ * conn_sets: computes which sets of a connection table may hold a flow's entry.
+ *
+ * Both connection tables, the main table and the embryonic table of half-open connections, are set-associative: a hash
+ * selects a set, which is one cache line with four entries, called ways. Each flow has a short, numbered list of
+ * candidate sets, called its choices. Lookups (table.h) and insertions (insert.h) go through this list, on the fast and
+ * the slow path.
  *
  * in:       a flow's hash
- * out:      numbers of sets
+ * out:      set indexes
  * maps:     config (read)
  * verdicts: none
  *
- * The table is as large as the limit of connections. Spread over all of it, a few thousand connections
- * would have a cache line and a page each, and most would fall out of the processor's caches. So only a
- * part of the main table is in use, which grows with its entries: a set's number is the last bits of
- * the hash, and config.sets_in_use says how many. Java's sweep chooses the size (TableResizer.java) and
- * has the entries moved (rehash.h); until then they are also looked for at their old place.
+ * Resizing. The main table is allocated for the connection limit. If a few thousand connections were spread over all of
+ * it, each would have a cache line and a page of its own, and most would fall out of the CPU caches. So only a part of
+ * the table is in use, which grows with the number of entries: config.sets_in_use is the mask that turns a hash into a
+ * set index. The daemon's sweep chooses the size (TableResizer.java) and has the entries moved (rehash.h). Until that
+ * is done, lookups also search a flow's sets under the previous size.
  *
- * An entry that finds both of its sets full takes the first free way in 16 others: half of them lie anywhere
- * in the table, half in its second half, which is empty until all of it is in use. So none is evicted before
- * the table is more than half full.
+ * Overflow. An entry whose two primary sets are full takes the first free way in 16 overflow sets. Half of these are
+ * anywhere in the table. The others are in the table's second half, which stays empty until the whole table is in use.
+ * No entry is therefore evicted before the table is more than half full.
  *
- * The hash is a product, so with an unlucky factor clients with consecutive addresses or ports fall
- * into few sets. Therefore all places except the first of the main table come from the mixed hash,
- * which spreads such rows. The table of half-open connections does not grow: each has two groups of
- * eight ways, and goes where fewer are taken.
+ * Hashing. The flow's hash is a plain multiplication, so an unlucky factor can put clients with consecutive addresses
+ * or ports into a few sets. All choices except the first of the main table therefore use a remixed hash, which spreads
+ * such sequences.
+ *
+ * The embryonic table does not grow. A half-open connection has two groups of two sets, with eight ways per group, and
+ * goes to the emptier group (embryo_choose_group()).
  */
 #ifndef SLUICE_CONN_SETS_H
 #define SLUICE_CONN_SETS_H
@@ -28,12 +35,15 @@
 #include "../../include/maps.h"
 #include "../service/service.h"
 
+/*
+ * The main table has established connections, UDP flows and templates. The embryonic table has half-open connections.
+ */
 enum conn_table {
 	TABLE_MAIN = 0,
 	TABLE_EMBRYONIC = 1,
 };
 
-/* A flow's hash has 24 bits for its first set; those for the others follow from all of it. */
+/* The top 24 bits of a flow's hash select its first set. The other sets are derived from the whole hash. */
 #define SET_SHIFT 40
 
 static __always_inline __u64 hash_remix(__u64 hash)
@@ -41,35 +51,38 @@ static __always_inline __u64 hash_remix(__u64 hash)
 	return (hash ^ hash >> 32) * SECOND_HASH;
 }
 
+/* Returns the 24 bits that select the flow's first (`choice` 0) or second (`choice` 1) set in the main table. */
 static __always_inline __u64 conn_set_hash(__u64 hash, int choice)
 {
 	return (choice ? hash_remix(hash) : hash) >> SET_SHIFT;
 }
 
 /*
- * A flow's places, by number: the two sets where nearly all entries are; from CHOICE_OVERFLOW on those for overflow; from
- * CHOICE_BEFORE_RESIZE on the two in the part in use before. A half-open connection has two neighbouring sets, which cost one
- * cache miss, and from CHOICE_OVERFLOW on two others.
+ * The numbers of a flow's choices. In the main table, 0 and 1 are the primary sets, which hold nearly all entries. The
+ * 16 overflow sets start at CHOICE_OVERFLOW, and the two primary sets under the previous table size start at
+ * CHOICE_BEFORE_RESIZE. In the embryonic table, 0 and 1 are two adjacent sets, which together cost one cache miss, and
+ * a second such pair starts at CHOICE_OVERFLOW.
  */
 #define CHOICE_OVERFLOW 2
 #define CHOICE_BEFORE_RESIZE 18
 #define CHOICE_COUNT 20
 
-/* Some of them, as bits. */
+/* Bit masks of choices: the two primary sets, all four embryonic sets, and the two sets from before a resize. */
 #define CHOICES_PRIMARY 0x03
 #define CHOICES_EMBRYO 0x0f
 #define CHOICES_BEFORE_RESIZE (3U << CHOICE_BEFORE_RESIZE)
 
-/* A place for overflow in config.overflow. */
+/* The bit in config.overflow that is set while entries may be stored at this overflow choice. */
 #define OVERFLOW_BIT(choice) (1ULL << (48 - CHOICE_OVERFLOW + (choice)))
 
+/* Returns the unmasked index of an embryonic set. The two sets of a group differ only in the lowest bit. */
 static __always_inline __u64 embryo_set_hash(__u64 hash, __u32 choice)
 {
 	hash = hash_remix(hash);
 	return (choice < CHOICE_OVERFLOW ? hash : hash * SERVICE_HASH) >> SET_SHIFT ^ (choice & 1);
 }
 
-/* The flow's first or second set, where nearly all entries are. */
+/* Returns the index of the flow's first or second primary set. */
 static __always_inline __u64 conn_primary_set(enum conn_table table, __u64 hash, int choice)
 {
 	if (table == TABLE_MAIN)
@@ -78,6 +91,7 @@ static __always_inline __u64 conn_primary_set(enum conn_table table, __u64 hash,
 	return MASK_INDEX_embryos(embryo_set_hash(hash, choice));
 }
 
+/* Returns the index of the set for any of the flow's choices. */
 static __always_inline __u32 conn_set_index(enum conn_table table, __u64 hash, __u32 choice)
 {
 	__u32 half = (LOAD_TIME_CONST(conn_mask) + 1) / 2;
@@ -86,7 +100,10 @@ static __always_inline __u32 conn_set_index(enum conn_table table, __u64 hash, _
 		return conn_primary_set(table, hash, choice);
 	if (choice >= CHOICE_BEFORE_RESIZE)
 		return conn_set_hash(hash, choice & 1) & READ_ONCE(config.sets_in_use) >> 32;
-	/* Mixed twice, or the rows of an unlucky factor would meet again. */
+	/*
+	 * The hash is mixed twice. Otherwise the consecutive clients that an unlucky factor puts together would collide
+	 * again.
+	 */
 	return (hash_remix(hash_remix(hash + choice)) >> SET_SHIFT & LOAD_TIME_CONST(conn_mask)) |
 	       (choice & 1 ? half : 0);
 }

@@ -1,13 +1,26 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * connection: finds the packet's connection and its real server.
+ * connection: the connection stage of the slow path, which finds the real server for a client's packet.
+ *
+ * pipeline.h calls conn_select_real() at both hooks, once the packet has matched a service. The stage searches the main
+ * table, and then the embryonic table of half-open connections. If the flow has a usable entry, the packet updates the
+ * entry's state and goes to the entry's server. Otherwise open.h schedules a server and creates an entry. For example,
+ * a SYN creates an embryonic entry, the following ACK promotes that entry to the main table, and later segments find it
+ * there. The fast path shares conn_update_on_request() for a client's first ACK, FIN and reset.
  *
  * in:       service, client address and port, event
  * out:      real, real_idx; the entry's state and time
  * maps:     conns, embryos, locks, loads, reals (read), services, pool, traffic
  * verdicts: no_connection, awaited, proxied, removed, no_service, no_server, collision, contended, broken
  *
- * Looks for the flow's entry in both tables; without one, open.h makes it.
+ * Most of this file handles three special cases:
+ *   - The entry's server has been removed or is down. The service decides whether the connection ends, moves to another
+ *     server, or has its packets dropped.
+ *   - A peer director may still send the connection, as after a failover. The packet is then dropped instead of being
+ *     reset, and the client retransmits it.
+ *   - The entry is left over from an earlier connection on the same client port.
+ *
+ * Most functions return the real server's index, a negated verdict, or one of the FLOW_… results.
  */
 #ifndef SLUICE_CONNECTION_H
 #define SLUICE_CONNECTION_H
@@ -22,9 +35,12 @@
 #include "../sync/sync_wait.h"
 
 /*
- * The flow was in neither table, but another processor may have moved its entry from the embryonic to
- * the main table after the search there. It writes the new entry before it deletes the old one, so a
- * second search is enough. The real's number, or -verdict.
+ * Searches the main table a second time, and updates the entry if there is one. Returns the real server's index, or a
+ * negated verdict.
+ *
+ * The first search can miss an entry that another CPU promotes at the same time: the entry is not yet in the main table
+ * when that is searched, and no longer in the embryonic table a moment later. conn_promote() writes the new entry
+ * before it deletes the old one, so one more search is enough.
  */
 __noinline int conn_find_promoted(struct conn_request *req)
 {
@@ -41,7 +57,10 @@ __noinline int conn_find_promoted(struct conn_request *req)
 	return meta & REAL_MASK;
 }
 
-/* The real server by its number; VERDICT_CONTINUE or the verdict. */
+/*
+ * Stores the real server in the packet. Returns VERDICT_CONTINUE, or the verdict for a server that is removed or
+ * missing.
+ */
 static __always_inline __u32 pkt_set_real(struct packet *pkt, __u32 real_idx)
 {
 	pkt->real_idx = real_idx;
@@ -54,9 +73,11 @@ static __always_inline __u32 pkt_set_real(struct packet *pkt, __u32 real_idx)
 }
 
 /*
- * The verdict of a called function. The verifier does not know the function's results and must see that
- * the packet is not processed further. The barrier keeps clang from merging two comparisons that it
- * understands.
+ * Converts a negated verdict, as returned by a global function, into a verdict.
+ *
+ * The verifier does not know what a global function returns, and must be able to prove that the packet is not forwarded
+ * without a server. The comparisons give it that proof. The barrier keeps clang from merging two comparisons into one
+ * that the verifier cannot follow.
  */
 static __always_inline __u32 verdict_from_error(int code)
 {
@@ -74,7 +95,10 @@ static __always_inline __u32 verdict_from_error(int code)
 	return verdict;
 }
 
-/* Do the service's connections end when their server is removed? Else their packets are dropped. */
+/*
+ * Returns whether a service with these flags ends the connections of a removed server. Otherwise their packets are
+ * dropped.
+ */
 static __always_inline bool svc_expires_lost_conns(__u32 flags)
 {
 	if (flags & (SERVICE_LOST_RESET | SERVICE_LOST_RESCHEDULE))
@@ -83,8 +107,9 @@ static __always_inline bool svc_expires_lost_conns(__u32 flags)
 }
 
 /*
- * Does the connection stay with a server that is lost or removed, whatever its service says? A director that awaits
- * connections may have been cut off, and is trying its servers again.
+ * Returns whether the connection keeps its entry although its server is down or removed, whatever the service's policy
+ * is. That applies while the director awaits a peer's connections: the director may have been cut off from the network,
+ * and is still checking its servers again. Packets that open a connection are exempt.
  */
 static __always_inline bool conn_survives_lost_server(struct conn_request *req)
 {
@@ -93,10 +118,13 @@ static __always_inline bool conn_survives_lost_server(struct conn_request *req)
 }
 
 /*
- * The entry's server is gone. IPVS drops the packets until the entry expires; with
- * expire_nodest_conn the entry ends now, and the packet is as if it had never been:
- * what opens a connection goes to another server, the rest to the stack, which resets. Where the
- * service reschedules, every packet goes to another server. 0: it is to be opened; else -verdict.
+ * Handles a packet whose entry points to a server that is removed or down. Returns 0 if the entry has been deleted and
+ * the caller should try to open a new connection, or else a negated verdict.
+ *
+ * By default, as in IPVS, the packets are dropped until the entry expires. With expire_nodest_conn the entry is deleted
+ * at once, and the packet is treated as if the entry had never existed: a packet that can open a connection gets
+ * another server, and any other packet goes to the kernel's stack, which sends a reset. If the service reschedules lost
+ * connections, every packet gets another server.
  */
 __noinline int conn_handle_lost_server(struct conn_request *req)
 {
@@ -127,9 +155,11 @@ __noinline int conn_handle_lost_server(struct conn_request *req)
 }
 
 /*
- * Does a SYN stay with its entry's drained server? A repeated one does, because the server repeats its SYN-ACK at the
- * same time, and the client may accept that. With many ports, a SYN on an established entry may be a second connection
- * from the same client port, and another server would reset the first.
+ * Returns whether a SYN stays with its entry's server although that server is drained. There are two such cases.
+ *
+ * A retransmitted SYN stays, because the server retransmits its SYN-ACK at the same time, and the client may accept
+ * that SYN-ACK. In a multiport service, a SYN on an established entry may be a second connection from the same client
+ * port, and another server would reset the first connection.
  */
 static __always_inline bool conn_syn_stays_in_drain(struct conn_request *req, struct real *real,
 						    __u32 meta)
@@ -140,8 +170,11 @@ static __always_inline bool conn_syn_stays_in_drain(struct conn_request *req, st
 }
 
 /*
- * With NAT the server's SYN-ACK may have gone to the director whose connections are awaited. The client has then
- * repeated its SYN there, and got another server. A handshake that is only slow goes on after the next SYN-ACK.
+ * Returns whether a half-open NAT entry may be stale, because it has been idle for half a second while a peer's
+ * connections are awaited.
+ *
+ * The server's SYN-ACK may have gone to that peer. The client has then retransmitted its SYN there, and has got another
+ * server. The caller drops the packet. A handshake that is merely slow continues after the server's next SYN-ACK.
  */
 static __always_inline bool conn_is_stale_handshake(struct conn_request *req, struct conn *conn,
 						    __u32 meta)
@@ -152,9 +185,12 @@ static __always_inline bool conn_is_stale_handshake(struct conn_request *req, st
 }
 
 /*
- * The client may have used its port again at the director whose connections are awaited, and got another server or
- * local port. The segments of both sides would renew the closed entry, which would then look newer than that
- * director's copy.
+ * Returns whether a closed entry may be stale, because it has been idle for half a second while connections are being
+ * migrated to this director.
+ *
+ * The client may have reused its port at the other director, and got another server or local port there. Segments of
+ * that new connection would refresh the closed entry, which would then seem newer than the other director's copy. The
+ * caller therefore drops the packet.
  */
 static __always_inline bool conn_is_stale_closed(struct conn_request *req, struct conn *conn,
 						 __u32 meta)
@@ -166,8 +202,11 @@ static __always_inline bool conn_is_stale_closed(struct conn_request *req, struc
 }
 
 /*
- * A client's packet of a usable entry, whose server stays; 0: it is to be dropped, and nothing has changed. The
- * caller calls conn_promote() if req->should_promote is set.
+ * Applies a client's packet to a usable entry that keeps its server. Returns true, or false if the entry may be stale.
+ * In that case the entry is unchanged, and the packet must be dropped.
+ *
+ * If the packet completes the handshake, this function sets req->should_promote instead of changing the state, and the
+ * caller must call conn_promote().
  */
 static __always_inline bool conn_update_on_request(struct conn_request *req, enum conn_table table,
 						   struct conn *conn, __u32 meta, struct real *real)
@@ -176,11 +215,17 @@ static __always_inline bool conn_update_on_request(struct conn_request *req, enu
 	if ((table == TABLE_EMBRYONIC && conn_is_stale_handshake(req, conn, meta)) ||
 	    conn_is_stale_closed(req, conn, meta))
 		return false;
-	/* A repeated SYN is to get the same cookie again, and would go to the server from CLOSE. */
+	/*
+	 * With the SYN proxy, a reset leaves the entry in TIME_WAIT. A retransmitted SYN must get the same cookie
+	 * again, and in CLOSE it would go straight to the server.
+	 */
 	if (req->event == EV_RST && conn_state(meta) == ST_TIME_WAIT &&
 	    synproxy_is_active(real->service_idx))
 		return true;
-	/* After a takeover, a FIN may be the first segment that follows a record. Only the main table's ends are shared. */
+	/*
+	 * With sync, a FIN also promotes a half-open entry. After a takeover, the FIN may be the first segment that
+	 * follows a peer's sync record, and only the main table shares the end of a connection with the peers.
+	 */
 	req->should_promote = table == TABLE_EMBRYONIC &&
 			      (state_is_new_established(conn_next_state(
 				       conn, req->side, conn_state(meta), req->event)) ||
@@ -196,9 +241,12 @@ static __always_inline bool conn_update_on_request(struct conn_request *req, enu
 }
 
 /*
- * Is the SYN proxy to check this ACK for a cookie, although its flow has an entry? An entry that has not ended can be
- * stale shortly after another director has served the client, or if it is a peer's handshake that nothing has followed.
- * Some clients probe a window with one byte.
+ * Returns whether the SYN proxy should check this ACK for a cookie, although the flow has an entry. The entry may be
+ * left from an earlier connection on the same client port (stale_entry.h). `idle` is the entry's idle time in jiffies.
+ *
+ * An entry that has ended is always suspect. An open entry can be stale shortly after another director has served the
+ * client, or if it is a peer's handshake that no packet has followed. Only ACKs with at most one byte of payload are
+ * checked. That byte is allowed because some clients send it as a window probe.
  */
 __noinline int synproxy_should_check_ack(struct conn_request *req, __u32 state, __s32 idle)
 {
@@ -222,14 +270,23 @@ __noinline int synproxy_should_check_ack(struct conn_request *req, __u32 state, 
 	return 1;
 }
 
-/* Results of conn_lookup_and_update() in addition to the real's number, -verdict and FLOW_NEW. */
+/*
+ * Results of conn_lookup_and_update(), besides a real server's index, a negated verdict and FLOW_NEW:
+ *   - FLOW_MAYBE_PROMOTED: no entry was found, and the packet cannot open a connection. The caller searches once more.
+ *   - FLOW_SERVER_LOST: the entry's server is removed, or is down and the connection has to leave it.
+ *   - FLOW_UNKNOWN: no entry was found, but a peer may be about to send one.
+ */
 #define FLOW_MAYBE_PROMOTED -101
 #define FLOW_SERVER_LOST -102
 #define FLOW_UNKNOWN -104
 
 /*
- * May a peer be about to send the connection of this segment? Not if a hash finds its server again, and it has no
- * local port. With many ports, the segment may also answer a call that somebody has made under the virtual address.
+ * Returns whether a peer may be about to send the connection of this unknown TCP segment, so that waiting is
+ * worthwhile.
+ *
+ * There is no need to wait if sloppy_tcp and a hash scheduler find the same server again and the connection needs no
+ * local port. The segment also does not wait if the service may cover many ports and the kernel's conntrack is in use,
+ * because it may then be the reply to an outgoing connection that uses the VIP as its source.
  */
 static __always_inline bool sync_may_deliver_conn(struct conn_request *req, struct service *service)
 {
@@ -243,6 +300,10 @@ static __always_inline bool sync_may_deliver_conn(struct conn_request *req, stru
 		 (!service->port || config.features & FEATURE_FTP));
 }
 
+/*
+ * Searches the main table and then the embryonic table, and applies the packet to the entry that it finds. Returns the
+ * real server's index, a negated verdict, FLOW_NEW if the flow needs a new entry, or one of the FLOW_… results above.
+ */
 __noinline int conn_lookup_and_update(struct conn_request *req)
 {
 	struct service *service;
@@ -252,7 +313,7 @@ __noinline int conn_lookup_and_update(struct conn_request *req)
 
 	if (!req)
 		return -VERDICT_BROKEN;
-	/* 64 bits, which the verifier still knows when they were on the stack. */
+	/* The counter has 64 bits, so that the verifier still knows its value after a spill to the stack. */
 	for (__u64 table = TABLE_MAIN;
 	     table <= (proto_has_states(req->protocol) ? TABLE_EMBRYONIC : TABLE_MAIN); table++) {
 		if (table == TABLE_MAIN && conn_is_surely_new(&req->flow, req->event))
@@ -278,7 +339,10 @@ __noinline int conn_lookup_and_update(struct conn_request *req)
 	}
 	index = req->flow.service_idx;
 	service = TABLE_AT(services, index);
-	/* No peer sends the connections of a removed service, and conn_open() passes its packets to the stack. */
+	/*
+	 * A removed service does not wait for sync, because no peer sends its connections. conn_open() passes its
+	 * packets to the kernel's stack.
+	 */
 	if (!proto_has_states(req->protocol) ||
 	    (service && (service->flags & SERVICE_REMOVED || conn_is_stateless_ack(req, service))))
 		return FLOW_NEW;
@@ -288,8 +352,12 @@ __noinline int conn_lookup_and_update(struct conn_request *req)
 }
 
 /*
- * The real's number, -verdict, or FLOW_NEW. A function of its own, without the packet, so that the verifier
- * walks it once and not for every kind of packet; `payload_offset` is where a datagram's begins.
+ * Looks up the flow of conn_request_scratch(), and handles the special results of conn_lookup_and_update(). Returns the
+ * real server's index, a negated verdict, or FLOW_NEW if the caller should open a connection. `payload_offset` is the
+ * offset of a UDP datagram's payload, from which SIP persistence reads the Call-ID.
+ *
+ * This is a global function that does not take struct packet, so that the verifier checks it once instead of once for
+ * each kind of packet.
  */
 __noinline int conn_handle_existing(CTX_TYPE *ctx, __u32 payload_offset)
 {
@@ -322,15 +390,20 @@ __noinline int conn_handle_existing(CTX_TYPE *ctx, __u32 payload_offset)
 }
 
 /*
- * The real's number, or -verdict. Here, as before Linux 6.9 the stack has no room for one more function below
- * the deepest ones.
+ * Finds the flow's connection, or opens a new one. Returns the real server's index, or a negated verdict.
+ *
+ * The function is inlined, because before Linux 6.9 the BPF stack has no space for one more frame in the deepest call
+ * chains.
  */
 static __always_inline int conn_lookup_or_open(CTX_TYPE *ctx, struct conn_request *req,
 					       __u32 payload_offset)
 {
 	int result = FLOW_EXISTS;
 
-	/* Nearly always new, so one search is enough, after the key is locked. */
+	/*
+	 * Such a SYN nearly always opens a new connection, so the search that conn_open() does under the flow's lock is
+	 * enough.
+	 */
 	if (conn_is_surely_new(&req->flow, req->event)) {
 		req->lookup_skipped = 1;
 		result = conn_open(req);
@@ -354,7 +427,9 @@ static __always_inline int conn_lookup_or_open(CTX_TYPE *ctx, struct conn_reques
 		       : result;
 }
 
-/* The virtual address for the schedulers. */
+/*
+ * Returns the VIP as the schedulers use it: an IPv4 address, or an IPv6 address folded to 32 bits with a hash above it.
+ */
 static __always_inline __u64 pkt_destination_hash(struct packet *pkt)
 {
 	struct address *destination;
@@ -365,7 +440,7 @@ static __always_inline __u64 pkt_destination_hash(struct packet *pkt)
 	return addr_fold32(destination) | (__u64)addr_hash(destination) << 32;
 }
 
-/* Fills in client and destination. */
+/* Initializes the request from the packet's event, client, service and destination. */
 static __always_inline void conn_request_init(struct conn_request *req, struct packet *pkt)
 {
 	*req = (struct conn_request){
@@ -383,6 +458,10 @@ static __always_inline void conn_request_init(struct conn_request *req, struct p
 	}
 }
 
+/*
+ * The entry point of the connection stage. Sets pkt->real and pkt->real_idx and returns VERDICT_CONTINUE, or returns
+ * the verdict for a packet that is not forwarded.
+ */
 static __always_inline __u32 conn_select_real(struct packet *pkt)
 {
 	struct conn_request *req = conn_request_scratch();
@@ -394,7 +473,7 @@ static __always_inline __u32 conn_select_real(struct packet *pkt)
 	conn_request_init(req, pkt);
 	if (collision_check_second_conn(pkt, req))
 		return VERDICT_COLLISION;
-	OPTIMIZER_HIDE_VAR(payload_offset); /* else clang subtracts pointers in 32 bits */
+	OPTIMIZER_HIDE_VAR(payload_offset); /* otherwise clang subtracts the pointers in 32 bits */
 	result = conn_lookup_or_open(pkt->ctx, req, payload_offset + sizeof(struct udphdr));
 	if (connlog_is_enabled())
 		result = connlog_on_request(pkt->ctx, result);

@@ -1,14 +1,23 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * connection_log: writes a record for each connection that a client opens, and for each move of its handshake.
+ * connection_log: writes a log record for each new connection, and for each handshake that moves to another server.
+ *
+ * A record names the client, the VIP, the server and, with full NAT, the local address and port. An operator can
+ * therefore find out which client was behind a connection that a server has seen. Records go into a BPF ring buffer,
+ * which the daemon polls (ConnectionLogRing.java). Only services with SERVICE_LOGGED are logged.
+ *
+ * The slow path calls connlog_on_request() after the connection stage. With full NAT the local port is not yet known at
+ * that point, so the record waits in a struct log_pending until connlog_on_lport() writes it. Redispatch, which moves a
+ * failing handshake to another server, calls connlog_on_move_back() and connlog_on_synproxy_move() for the moves that
+ * no client packet causes.
  *
  * in:       a flow of a service with SERVICE_LOGGED, its server, its local port
- * out:      a record in the ring, which Java polls (LogRing.java)
+ * out:      a record in the ring buffer
  * maps:     log_rings, log_losses, outgoings (write), services, reals, local_addresses (read)
  * verdicts: none
  *
- * Only packets lead here, so entries from a peer or a replaced plane get no record. A full ring costs the record,
- * never the packet.
+ * Only packets cause records, so entries that are copied from a peer or from a replaced data plane get none. If the
+ * ring buffer is full, the record is lost, but the packet is still forwarded.
  */
 #ifndef SLUICE_CONNECTION_LOG_H
 #define SLUICE_CONNECTION_LOG_H
@@ -22,10 +31,13 @@
 
 struct log_ring {
 	__uint(type, BPF_MAP_TYPE_RINGBUF);
-	__uint(max_entries, 65536); /* only a pattern: Java makes it with LOG_RING_BYTES */
+	__uint(max_entries, 65536); /* only a template: the daemon creates the ring with LOG_RING_BYTES */
 };
 
-/* 0 -> the ring; Java. It is missing until a service is logged, so other planes have no memory for it. */
+/*
+ * Holds the ring buffer at index 0. The daemon adds the ring when the first service is logged, so a data plane without
+ * logging spends no memory on it.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY_OF_MAPS);
 	__uint(max_entries, 1);
@@ -34,7 +46,10 @@ struct {
 	__array(values, struct log_ring);
 } log_rings SEC(".maps");
 
-/* processor % LOG_LOSS_ROWS -> records that found no room; programs, and Java takes them. */
+/*
+ * Counts the lost records, in the row CPU % LOG_LOSS_ROWS. The programs add to the counts, and the daemon collects
+ * them.
+ */
 ARRAY_MAP(log_losses, struct log_loss, LOG_LOSS_ROWS, BPF_F_MMAPABLE);
 
 #define LOG_SLOT_BYTES (BPF_RINGBUF_HDR_SZ + sizeof(struct log_record))
@@ -53,7 +68,12 @@ static __always_inline bool connlog_covers_service(__u32 service_idx)
 	return service && service->flags & SERVICE_LOGGED;
 }
 
-/* 0: the record is lost. Reserving takes a lock of all processors, which a flood on a full ring must not. */
+/*
+ * Reserves a record in the ring buffer. Returns NULL, and counts the loss, if the ring is full or missing.
+ *
+ * The free space is checked first, because bpf_ringbuf_reserve() takes a lock that all CPUs share, and a flood on a
+ * full ring must not contend for that lock.
+ */
 static __always_inline struct log_record *connlog_reserve(void)
 {
 	__u32 row = 0;
@@ -73,14 +93,17 @@ static __always_inline struct log_record *connlog_reserve(void)
 	return NULL;
 }
 
-/* The port at which a server gets the packets for this port of its service. */
+/* Returns the port on which the server receives packets that the client has sent to `port`. */
 static __always_inline __u16 connlog_server_port(struct service *service, struct real *real,
 						 __u16 port)
 {
 	return real->method == METHOD_NAT ? nat_server_port(service, real, port) : port;
 }
 
-/* Adds both servers, and what the record needs of their service. */
+/*
+ * Fills in the record's server, its previous server (none if `previous_idx` is 0), and the service's port and firewall
+ * mark.
+ */
 static __always_inline void connlog_set_servers(struct log_record *record, __u32 real_idx,
 						__u32 previous_idx)
 {
@@ -103,7 +126,10 @@ static __always_inline void connlog_set_servers(struct log_record *record, __u32
 	record->previous_port = connlog_server_port(service, real, record->vip_port);
 }
 
-/* local: the number of the local address << 16 | the port; 0: the server sees the client. */
+/*
+ * Writes one record. `local` is the local address's index << 16 | the local port, or 0 if the server sees the client's
+ * own address. Returns 1, or 0 if the record is lost.
+ */
 __noinline int connlog_write(struct flow *flow, struct log_pending *pending, __u32 real_idx,
 			     __u32 local)
 {
@@ -135,7 +161,10 @@ __noinline int connlog_write(struct flow *flow, struct log_pending *pending, __u
 	return 1;
 }
 
-/* For connlog_write(). The port of NAT behind a SYN proxy is in no packet. */
+/*
+ * Returns the `local` argument of connlog_write() for a local port. The result is 0 for NAT behind a SYN proxy, whose
+ * local port is only used internally and appears in no packet.
+ */
 static __always_inline __u32 connlog_visible_lport(struct local_port *lport)
 {
 	return lport && !real_is_synproxy_nat(lport->real_idx) ? lport->addr_idx << 16 | lport->port
@@ -148,7 +177,11 @@ static __always_inline bool state_is_handshake(__u32 state)
 	       (state >= ST_SCTP_INIT1 && state <= ST_SCTP_COOKIE_ECHOED);
 }
 
-/* Runs before a packet changes its flow's entry. A SYN either repeats a handshake, or begins one on the old entry. */
+/*
+ * Examines the flow's existing entry before a SYN or INIT changes it. If the entry has a handshake in progress, the
+ * packet is a retransmission, and req->repeated_idx is set to the handshake's server. Otherwise the packet starts a new
+ * connection on the old entry, and req->opened is set. Always returns 0.
+ */
 __noinline int connlog_inspect_old_entry(struct conn_request *req)
 {
 	struct conn_ref ref;
@@ -166,7 +199,10 @@ __noinline int connlog_inspect_old_entry(struct conn_request *req)
 	return 0;
 }
 
-/* Is the new entry a new connection? Not if sloppy_tcp picks up one that began at another director. */
+/*
+ * Returns whether a new entry stands for a new connection. It does not if sloppy_tcp picks up a connection that began
+ * at another director.
+ */
 static __always_inline bool connlog_is_new_conn(struct conn_request *req, struct service *service)
 {
 	return !proto_has_states(req->protocol) || req->event == EV_SYN || req->event == EV_INIT ||
@@ -174,7 +210,10 @@ static __always_inline bool connlog_is_new_conn(struct conn_request *req, struct
 	       flood_was_stateless(service, req->flow.now);
 }
 
-/* Copies the destination of the packet of parsed_headers_scratch(), which no stage has rewritten yet. */
+/*
+ * Copies the VIP and its port from the packet in parsed_headers_scratch(). Must run before the destination is
+ * rewritten.
+ */
 __noinline int connlog_read_vip(CTX_TYPE *ctx, struct log_pending *pending, __u32 family)
 {
 	struct parsed_headers *hdrs = parsed_headers_scratch();
@@ -195,7 +234,7 @@ __noinline int connlog_read_vip(CTX_TYPE *ctx, struct log_pending *pending, __u3
 	return 0;
 }
 
-/* Will the packet get a local port? */
+/* Returns whether packets to this server get a local port of full NAT. */
 static __always_inline bool connlog_needs_lport(__u32 real_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
@@ -203,7 +242,11 @@ static __always_inline bool connlog_needs_lport(__u32 real_idx)
 	return real && !(real_hop(real)->flags & HOP_LOCAL) && real_is_fnat(real_idx);
 }
 
-/* Follows conn_lookup_or_open(), and returns its result. With full NAT it leaves a draft for connlog_on_lport(). */
+/*
+ * Logs the outcome of conn_lookup_or_open(), whose result is passed as `real_idx` and returned unchanged. A record is
+ * written for a new connection, and for a retransmitted SYN that goes to another server than before. With full NAT, the
+ * record is left pending for connlog_on_lport().
+ */
 __noinline int connlog_on_request(CTX_TYPE *ctx, int real_idx)
 {
 	struct conn_request *req = conn_request_scratch();
@@ -230,7 +273,10 @@ __noinline int connlog_on_request(CTX_TYPE *ctx, int real_idx)
 	return real_idx;
 }
 
-/* The request has its port. A port that was just given always gets a record, as the server sees a new client. */
+/*
+ * Writes the pending record once a full-NAT request has its local port. A newly assigned port is always logged
+ * (lport_assign() sets should_log), because the server sees it as a new client.
+ */
 __noinline int connlog_on_lport(struct fnat_request *fnat)
 {
 	if (!fnat || fnat->log.key != fnat->flow.key)
@@ -243,8 +289,11 @@ __noinline int connlog_on_lport(struct fnat_request *fnat)
 }
 
 /*
- * Drafts a move that no client's packet has caused; the caller writes it. port: that of the server `real_idx`, one of the
- * two. The address of a firewall mark's service is not known here.
+ * Prepares the record of a redispatch that no client packet has caused. Returns 1 if the caller should write the
+ * record, or 0 if the service is not logged.
+ *
+ * `real_idx` is either the old or the new server, and `port` is the port on that server. The VIP is taken from the
+ * service, so it remains unknown for a firewall mark service.
  */
 __noinline int connlog_prepare_redispatch(struct log_pending *pending, __u32 previous_idx,
 					  __u32 real_idx, __u32 port)
@@ -263,7 +312,10 @@ __noinline int connlog_prepare_redispatch(struct log_pending *pending, __u32 pre
 	return 1;
 }
 
-/* The SYN-ACK of parsed_headers_scratch() has taken the entry back to this server, and to the port at req->lport_slot. */
+/*
+ * Logs that a late SYN-ACK, the packet in parsed_headers_scratch(), has moved the entry back to the server `real_idx`
+ * and to the local port at req->lport_slot.
+ */
 __noinline int connlog_on_move_back(struct conn_request *req, __u32 real_idx)
 {
 	struct fnat_request *fnat = fnat_request_scratch();
@@ -279,7 +331,7 @@ __noinline int connlog_on_move_back(struct conn_request *req, __u32 real_idx)
 	return 0;
 }
 
-/* The SYN proxy has left this port for that of g. */
+/* Logs that the SYN proxy has moved a handshake from `old_lport` to the server and local port in `fnat`. */
 __noinline int connlog_on_synproxy_move(struct fnat_request *fnat, struct local_port *old_lport)
 {
 	if (fnat && old_lport &&

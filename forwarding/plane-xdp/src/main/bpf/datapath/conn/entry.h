@@ -1,9 +1,17 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * entry: what an entry of the connection tables says, and what it counts for.
+ * entry: decodes a connection entry, and keeps the connection counts of its real server.
+ *
+ * An entry (struct conn) packs its real server, its state and a generation number into the word `meta`, and stores the
+ * time of its last packet. This file extracts the state, and decides whether the entry has expired. The daemon's sweep
+ * deletes expired entries only later, so lookups have to check the expiry themselves.
+ *
+ * As in IPVS, each connection counts as either active or inactive for its server. Schedulers such as lc and the
+ * servers' thresholds use these counts. table.h and insert.h update them whenever they create, change or delete an
+ * entry, on the fast and the slow path.
  *
  * in:       an entry's meta and time
- * out:      its state, whether it has expired; the connections of its real server
+ * out:      the entry's state, and whether it has expired; the connection counts of its real server
  * maps:     reals, services, config (read), loads (atomics)
  * verdicts: none
  */
@@ -12,7 +20,7 @@
 
 #include "../../include/load.h"
 
-/* States that count as active (docs/development/ipvs.md#states-and-times), as bits. */
+/* The bit mask of the states that count as active (docs/development/ipvs.md#states-and-times). */
 #define ACTIVE_STATES                                                                     \
 	(1U << ST_ESTABLISHED | 1U << ST_SYN_SENT | 1U << ST_SYN_RECV | 1U << ST_SYNACK | \
 	 1U << ST_ESTABLISHED_NEW | 1U << ST_SCTP_ESTABLISHED | 1U << ST_SCTP_ESTABLISHED_NEW)
@@ -27,7 +35,10 @@ static __always_inline __u32 state_is_active(__u32 state)
 	return ACTIVE_STATES >> (state & STATE_MASK) & 1;
 }
 
-/* The timeout of a state: the service's own if it has one, else the plane's. */
+/*
+ * Returns the timeout of a state in jiffies, for an entry of the real server `index`. That is the service's own timeout
+ * if it has one, and otherwise the global timeout.
+ */
 __noinline int conn_custom_timeout(__u32 index, __u32 state)
 {
 	struct real *real = TABLE_AT(reals, index);
@@ -49,7 +60,10 @@ __noinline int conn_custom_timeout(__u32 index, __u32 state)
 	return custom ?: default_timeout;
 }
 
-/* The age is below zero when another processor has seen a packet since this one read the clock. */
+/*
+ * Returns whether an entry has expired after `age` jiffies without a packet. The age is negative if another CPU has
+ * refreshed the entry since this CPU read the clock.
+ */
 static __always_inline int conn_is_expired(__u32 meta, __u32 age)
 {
 	if ((__s32)age <= 0)
@@ -59,19 +73,22 @@ static __always_inline int conn_is_expired(__u32 meta, __u32 age)
 	return age > config.timeout[conn_state(meta)];
 }
 
+/* Returns whether the entry is a persistence template (ST_TEMPLATE or ST_TEMPLATE_ASSURED) instead of a connection. */
 static __always_inline bool state_is_template(__u32 state)
 {
 	return (state & STATE_MASK & ~1U) == ST_TEMPLATE;
 }
 
-/* One connection more. Templates are none. */
+/* Adds a connection to its server's active or inactive count. Templates are not counted. */
 static __always_inline void load_add_conn(__u32 real_idx, __u32 state)
 {
 	if (!DRY_RUN && !state_is_template(state))
 		load_update(real_idx, state_is_active(state), 1 - state_is_active(state));
 }
 
-/* One connection less. */
+/*
+ * Removes a connection from its server's active or inactive count. A dry run (`sluice which`) only notes the removal.
+ */
 static __always_inline void load_remove_conn(__u32 real_idx, __u32 state)
 {
 	if (state_is_template(state))
@@ -81,7 +98,7 @@ static __always_inline void load_remove_conn(__u32 real_idx, __u32 state)
 		load_update(real_idx, -state_is_active(state), state_is_active(state) - 1);
 }
 
-/* A connection that is active now, or no longer. */
+/* Moves a connection between its server's active and inactive counts. `state` is the connection's new state. */
 static __always_inline void load_change_activity(__u32 real_idx, __u32 state)
 {
 	int sign = 2 * state_is_active(state) - 1;

@@ -1,12 +1,28 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * insert: writes new entries into the connection tables, and locks the keys of connections being opened.
+ * insert: adds entries to the connection tables, evicting others if necessary, and provides the per-flow lock.
  *
- * in:       a flow, its real server and state
- * out:      an entry; an evicted one is no longer counted
- * maps:     conns, embryos, clients6, embryos6 (write), loads (atomics), locks, config (read;
- *           spilled, table_full_at, evicted_at); presence
+ * Both tables are set-associative: a flow may be stored in any of the four ways of a few sets (conn_sets.h).
+ * conn_insert() and embryo_insert() choose the best of these ways, called the victim, and claim it with a
+ * compare-and-swap, as table.h describes. They run when a connection is opened or promoted (open.h), on the fast or the
+ * slow path, and when an entry is moved (rehash.h) or imported from another data plane (migrate.h).
+ *
+ * in:       a flow, its real server and its state
+ * out:      a new entry; an evicted entry is removed from its server's counts
+ * maps:     conns, embryos, clients6, embryos6 (write), loads (atomics), locks, config (read; overflow, table_full_at,
+ *           evicted_at); presence
  * verdicts: none
+ *
+ * In the main table, a new entry takes the first of these that exists:
+ *   1. a free way in one of the flow's two primary sets;
+ *   2. the way of an expired or closed entry there;
+ *   3. a free way in one of the overflow sets;
+ *   4. the way of the least valuable live entry in the primary sets (victim_class), the oldest among equals.
+ *
+ * In the embryonic table, which holds half-open connections, a new entry takes a free way or evicts the oldest entry.
+ *
+ * A caller takes the flow's lock with conn_lock() before it inserts, so that two CPUs never create two entries for the
+ * same flow.
  */
 #ifndef SLUICE_INSERT_H
 #define SLUICE_INSERT_H
@@ -14,8 +30,8 @@
 #include "table.h"
 
 /*
- * The order of eviction when both sets are full, lowest first; 0 is for free ways, 1 for expired
- * entries.
+ * The eviction class of each state. When both sets are full, the entry with the lowest class is evicted first. Class 0
+ * is a free way, and an expired entry has class 1 in any state.
  */
 const __u8 victim_class[STATES] = {
 	[ST_NONE] = 1,	     [ST_ESTABLISHED] = 5, [ST_SYN_SENT] = 2,  [ST_SYN_RECV] = 2,
@@ -30,19 +46,22 @@ const __u8 victim_class[STATES] = {
 	[ST_SCTP_SHUTDOWN_ACK_SENT] = 3,	       [ST_SCTP_REJECTED] = 1,
 	[ST_SCTP_CLOSED] = 1,			       [ST_SCTP_ESTABLISHED_NEW] = 4,
 };
+/* The class of a way that another CPU is changing. It is higher than all others, so such a way is chosen last. */
 #define CLASS_LOCKED 7
 
-/* The highest class of connections that are closing, or were never established. */
+/* The highest class of connections that are closing or were never established. */
 #define CLASS_CLOSING 3
 
-/* The place of the class in a score; below it are the age, the turn and the rank. */
+/* The position of the class in a victim's score. The bits below it hold the age, the reuse order and the rank. */
 #define CLASS_SHIFT 44
 
 /*
- * Decides which of several equally old entries gives way: the one whose way was reused fewest times, so that
- * they take turns; and first one of the second set, as clients with consecutive addresses may share a first
- * one. Else clients who come together would drive each other out of a table that a flood has filled in one
- * tick.
+ * Returns the tie-breaker between entries of equal class and age. The entry with the lower value is evicted first.
+ *
+ * Entries of the second set (`set` is 0) go before those of the first set (`set` is 1), because clients with
+ * consecutive addresses may share their first set. Within a set, the way with the lowest generation goes first, so that
+ * the ways are reused in rotation. Without this rule, clients that arrive together would evict each other from a table
+ * that a flood has filled within one jiffy.
  */
 static __always_inline __u64 conn_reuse_order(struct conn *conn, __u32 meta_of_first, __u64 set)
 {
@@ -51,10 +70,18 @@ static __always_inline __u64 conn_reuse_order(struct conn *conn, __u32 meta_of_f
 			   7);
 }
 
-/* Ticks that the last packet of an entry may lie ahead of our clock: see conn_is_expired(). */
+/*
+ * The number of jiffies by which a time that another CPU has stored may be ahead of this CPU's clock. See
+ * conn_is_expired().
+ */
 #define MAX_CLOCK_SKEW 16
 
-/* Lower gives way first: class, then age, then turn, then rank. Without branches. */
+/*
+ * Returns the eviction score of a way. The way with the lowest score is the victim. From the most to the least
+ * significant bits, the score compares the class, the age (older is lower), the reuse order and the rank.
+ *
+ * The score is computed with masks instead of branches, which the verifier would have to follow one by one.
+ */
 static __always_inline __u64 conn_victim_score(struct conn *conn, __u32 now, __u64 reuse_order,
 					       __u64 rank)
 {
@@ -73,7 +100,7 @@ static __always_inline __u64 conn_victim_score(struct conn *conn, __u32 now, __u
 	used >>= 63;
 	OPTIMIZER_HIDE_VAR(used);
 	class &= (__u64)used;
-	recency &= (__u64)used; /* what was in a free way does not matter */
+	recency &= (__u64)used; /* ignore what a free way held before */
 	reuse_order &= (__u64)used;
 	OPTIMIZER_HIDE_VAR(locked);
 	class |= CLASS_LOCKED & (__u64)locked;
@@ -89,21 +116,26 @@ static __always_inline __u64 min_branchless(__u64 a, __u64 b)
 }
 
 /*
- * The free way in the emptier set wins, so that few are ever full; but the first set has the first two, as a
- * packet looks there first. In the last bits: the way, and whose.
+ * The ranks of way `i` in the first and in the second set, which decide between free ways. Ways 0 and 1 of the first
+ * set are preferred, because lookups search there first. After these, the emptier set wins, so that few sets ever fill
+ * up. Below the rank, bits 1 and 2 hold the way, and bit 0 is set for the second set.
  */
 #define FIRST_RANK(i) (((i) < 2 ? (i) : 2 * (i)) << 3 | (i) << 1)
 #define SECOND_RANK(i) (((i) < 2 ? (i) + 2 : 2 * (i) + 1) << 3 | (i) << 1 | 1)
 
-/* Added to a state: the connection is counted already, as it has an entry in this or the other table. */
+/*
+ * A flag for the `state` argument: the server's counts already include the connection, because it has another entry in
+ * one of the tables.
+ */
 #define INSERT_COUNTED 0x100
-/* Added to a state: it has an entry already, so no other one is evicted for it. */
+/* A flag for the `state` argument: fail instead of evicting a live entry. Used when entries are moved or imported. */
 #define INSERT_NO_EVICT 0x200
-/* Added to a state: there was no room in the part in use before. */
+/* A flag for the `state` argument: use only the primary sets. Set for an entry that already is in an overflow set. */
 #define INSERT_NO_OVERFLOW 0x400
-/* Added to a state: it is another director's. */
+/* A flag for the `state` argument: the entry is a copy from another director. */
 #define INSERT_FROM_PEER 0x800
 
+/* Stores the full address of an IPv6 client, at the same set and way as its entry. */
 static __always_inline void conn_store_client6(enum conn_table table, __u32 set_idx, __u32 way,
 					       const struct address *client)
 {
@@ -114,8 +146,8 @@ static __always_inline void conn_store_client6(enum conn_table table, __u32 set_
 }
 
 /*
- * The entry of two sets of the main table that gives way, or a free way: the lowest score. Not static, so that it
- * is verified once, and not for each attempt.
+ * Returns the lowest conn_victim_score() in two sets of the main table. The score includes the victim's class, way and
+ * set. This is a global function, so that the verifier checks it once instead of once for each attempt to insert.
  */
 __noinline __u64 conn_best_victim(__u32 first_idx, __u32 second_idx, __u32 now)
 {
@@ -144,8 +176,9 @@ __noinline __u64 conn_best_victim(__u32 first_idx, __u32 second_idx, __u32 now)
 }
 
 /*
- * The best way in two sets whose entries are all half open: a free one, or the one that has waited longest. A
- * flood comes here with every packet.
+ * Chooses a way in two sets of the embryonic table: the first free way, or else the way of the oldest entry. Returns
+ * the class, way and set in the format of conn_victim_score(). The function is kept simple, because every packet of a
+ * SYN flood runs it.
  */
 static __always_inline __u64 embryo_best_victim(struct conn_set *first, struct conn_set *second,
 						__u32 now)
@@ -172,7 +205,10 @@ static __always_inline __u64 embryo_best_victim(struct conn_set *first, struct c
 				    << CLASS_SHIFT;
 }
 
-/* 1, or 0 for a free way's key; without a branch, which nobody could foretell. */
+/*
+ * Returns 1 for the key of a used way and 0 for that of a free way. It avoids a branch, which the CPU could not
+ * predict.
+ */
 static __always_inline __u64 conn_key_is_used(__u64 key)
 {
 	__u64 sign = key | -key;
@@ -181,7 +217,7 @@ static __always_inline __u64 conn_key_is_used(__u64 key)
 	return sign >> 63;
 }
 
-/* Ways in use of a half open connection's group of eight. */
+/* Returns how many of the eight ways are in use in the embryonic group that starts at `choice`. */
 static __always_inline __u32 embryo_group_occupancy(__u64 hash, __u32 choice)
 {
 	struct conn_set *first = TABLE_AT(embryos, embryo_set_hash(hash, choice));
@@ -198,8 +234,12 @@ static __always_inline __u32 embryo_group_occupancy(__u64 hash, __u32 choice)
 }
 
 /*
- * The group with fewer, once half of the first is taken: no half open connection gives way to another one
- * before the table is more than half full. A full group is not left: in a flood, all are.
+ * Chooses one of the flow's two groups in the embryonic table, and returns the group's first choice: 0 or
+ * CHOICE_OVERFLOW.
+ *
+ * The second group is used if the first is at least half full and the second is emptier. As a result, no half-open
+ * connection is evicted before the table is more than half full. If the first group is completely full, the second is
+ * not read, because in a flood all groups are full.
  */
 static __always_inline __u32 embryo_choose_group(__u64 hash)
 {
@@ -208,19 +248,22 @@ static __always_inline __u32 embryo_choose_group(__u64 hash)
 	if (occupancy < WAYS || occupancy == 2 * WAYS ||
 	    embryo_group_occupancy(hash, CHOICE_OVERFLOW) >= occupancy)
 		return 0;
-	conn_filter_add(hash); /* before it can be looked for */
+	conn_filter_add(hash); /* lookups search the second group only for flows in the filter */
 	return CHOICE_OVERFLOW;
 }
 
-/* A place for a new entry. */
+/* The way that has been chosen for a new entry. */
 struct conn_victim {
 	struct conn *conn;
 	__u32 set;
 	__u32 way;
-	__u32 class; /* of what is there now, as in victim_class */
+	__u32 class; /* the eviction class of the way's current entry: see victim_class */
 };
 
-/* The best way of the flow's two sets from `choice` on; 0: there are no such sets. */
+/*
+ * Fills in `victim` with the best way of the flow's sets `choice` and `choice` + 1. Returns true, or false if a set
+ * does not exist.
+ */
 static __always_inline bool conn_choose_victim(struct conn_victim *victim, enum conn_table table,
 					       struct flow *flow, __u32 choice, bool may_overflow)
 {
@@ -233,8 +276,8 @@ static __always_inline bool conn_choose_victim(struct conn_victim *victim, enum 
 	if (!first || !second)
 		return false;
 	/*
-	 * The second set lies elsewhere in memory, so it is only looked at when the first one fills; a little
-	 * later where there is another way out.
+	 * The second set costs another cache miss, so it is read only when the first two ways of the first set are
+	 * taken. If the entry may overflow, the third way is tried before that too.
 	 */
 	if (table == TABLE_EMBRYONIC)
 		best = embryo_best_victim(first, second, flow->now);
@@ -253,7 +296,7 @@ static __always_inline bool conn_choose_victim(struct conn_victim *victim, enum 
 	return true;
 }
 
-/* The first free way of a set of the main table: way + 1; 0: it is full. */
+/* Returns the first free way of a set in the main table, plus 1, or 0 if the set is full. */
 static __always_inline int conn_find_free_way(__u32 set_idx)
 {
 	struct conn_set *set = TABLE_AT(conns, set_idx);
@@ -267,7 +310,10 @@ static __always_inline int conn_find_free_way(__u32 set_idx)
 	return 0;
 }
 
-/* Java asks only whether the count has changed since its last sweep, so a busy processor counts once in a tick. */
+/*
+ * Counts an overflow in config.overflow, and sets the bit that makes lookups search this choice. The daemon only checks
+ * whether the count has changed since its last sweep, so a busy CPU counts only once per jiffy.
+ */
 static __always_inline void conn_count_overflow(__u32 choice)
 {
 	struct percpu_slot *pcpu = percpu_acquire_cursor(PERCPU_SLOT_OVERFLOWS, 0);
@@ -280,8 +326,10 @@ static __always_inline void conn_count_overflow(__u32 choice)
 }
 
 /*
- * The first free way among the places for overflow: set * WAYS + way + 1; 0: there is none. Where somebody
- * found none, nobody searches in that tick: a flood that fills the table would pay for 16 cache misses a packet.
+ * Finds the first free way in the flow's overflow sets. Returns set * WAYS + way + 1, or 0 if there is none.
+ *
+ * After a search has failed, no CPU searches again in the same jiffy. Otherwise a flood that has filled the table would
+ * cost 16 cache misses per packet.
  */
 __noinline int conn_find_overflow_slot(struct flow *flow)
 {
@@ -294,7 +342,11 @@ __noinline int conn_find_overflow_slot(struct flow *flow)
 
 		if (!way)
 			continue;
-		/* Before the entry can be looked for; counted first, as Java resets what nobody has changed. */
+		/*
+		 * The filter and config.overflow must lead lookups to this set before the entry exists. The count is
+		 * raised before the bit is set, because the daemon resets config.overflow if it finds the value
+		 * unchanged.
+		 */
 		conn_filter_set(flow->hash, conn_filter_overflow_bits(flow->hash));
 		conn_count_overflow(i);
 		return set_idx * WAYS + way;
@@ -303,7 +355,10 @@ __noinline int conn_find_overflow_slot(struct flow *flow)
 	return 0;
 }
 
-/* Both sets are full: the way goes to a place for overflow, if one is free. */
+/*
+ * Replaces `victim`, a live entry, with a free way in an overflow set. Leaves `victim` unchanged if there is no such
+ * way.
+ */
 static __always_inline void conn_choose_overflow(struct conn_victim *victim, struct flow *flow)
 {
 	__u32 slot = conn_find_overflow_slot(flow), set_idx = (slot - 1) / WAYS;
@@ -317,7 +372,13 @@ static __always_inline void conn_choose_overflow(struct conn_victim *victim, str
 	victim->set = set_idx;
 }
 
-/* Takes a way for the flow; 1, or 0 when others took the victim each time. */
+/*
+ * Chooses a way, claims it and writes the flow's entry. `state` may include INSERT_… flags. Returns true on success.
+ * Returns false if other CPUs took the chosen way in all four attempts, or if INSERT_NO_EVICT forbids the eviction.
+ *
+ * The compare-and-swap stores the new key with KEY_LOCK, which hides the way from lookups and from other writers. The
+ * last store removes KEY_LOCK, and so publishes the complete entry.
+ */
 static __always_inline bool conn_insert_into(enum conn_table table, struct flow *flow,
 					     __u32 real_idx, __u32 state)
 {
@@ -331,7 +392,7 @@ static __always_inline bool conn_insert_into(enum conn_table table, struct flow 
 		__u64 old_key;
 		__u32 old_meta;
 
-		OPTIMIZER_HIDE_VAR(attempt); /* else clang counts otherwise, and the verifier sees no end */
+		OPTIMIZER_HIDE_VAR(attempt); /* otherwise clang rewrites the counter, and the verifier sees no bound */
 		if (!conn_choose_victim(&victim, table, flow, choice, may_overflow))
 			return false;
 		if (victim.class > 1 && may_overflow)
@@ -339,7 +400,7 @@ static __always_inline bool conn_insert_into(enum conn_table table, struct flow 
 		if (victim.class > 1 && state & INSERT_NO_EVICT)
 			return false;
 		old_key = READ_ONCE(victim.conn->key);
-		/* Locked, or another one has just taken the free way. */
+		/* Try again if the way is locked, or if another CPU has just taken the free way. */
 		if (old_key & KEY_LOCK || (old_key && !victim.class))
 			continue;
 		if (__sync_val_compare_and_swap(&victim.conn->key, old_key, flow->key | KEY_LOCK) !=
@@ -359,7 +420,11 @@ static __always_inline bool conn_insert_into(enum conn_table table, struct flow 
 		}
 		if (!(state & INSERT_COUNTED))
 			load_add_conn(real_idx, state);
-		/* Behind the counts, which wait for all that has been written. */
+		/*
+		 * The address is stored after the counts, because their atomics wait for all earlier stores. It is not
+		 * stored when a half-open connection evicts another one, which would double the cost of a SYN in a
+		 * flood.
+		 */
 		if (flow->family == FAMILY_IPV6 && !(table == TABLE_EMBRYONIC && victim.class > 1))
 			conn_store_client6(table, victim.set, victim.way, &flow->client);
 		WRITE_ONCE(victim.conn->last_seen, flow->last_seen);
@@ -371,7 +436,10 @@ static __always_inline bool conn_insert_into(enum conn_table table, struct flow 
 	return false;
 }
 
-/* Functions that are not static are verified once, by themselves, so their argument may be null. */
+/*
+ * Inserts an entry into the main table, and returns 1 on success. The verifier checks a global function separately from
+ * its callers, so `flow` needs a NULL check.
+ */
 __noinline int conn_insert(struct flow *flow, __u32 real_idx, __u32 state)
 {
 	if (!flow)
@@ -380,14 +448,19 @@ __noinline int conn_insert(struct flow *flow, __u32 real_idx, __u32 state)
 	return conn_insert_into(TABLE_MAIN, flow, real_idx & REAL_MASK, state);
 }
 
+/* Inserts a half-open connection into the embryonic table, and returns 1 on success. */
 __noinline int embryo_insert(struct flow *flow, __u32 real_idx, __u32 state)
 {
 	return flow ? conn_insert_into(TABLE_EMBRYONIC, flow, real_idx & REAL_MASK, state) : 0;
 }
 
-/* Opening a connection takes some 200 ns; reading the clock is the pause, 35 ns. */
+/*
+ * How often conn_lock() retries. Opening a connection holds the lock for about 200 ns. Each retry pauses for about 35
+ * ns by reading the clock.
+ */
 #define MAX_LOCK_SPINS 64
 
+/* The number of top bits of a flow's hash that select its lock. Different flows may share a lock. */
 #define LOCK_BITS 20
 
 static __always_inline __u32 conn_lock_index(struct flow *flow)
@@ -395,7 +468,7 @@ static __always_inline __u32 conn_lock_index(struct flow *flow)
 	return MASK_INDEX_locks(flow->hash >> (64 - LOCK_BITS));
 }
 
-/* Reads the flow's lock early, so that its cache miss overlaps with others. */
+/* Prefetches the flow's lock, so that its cache miss overlaps with other misses. */
 static __always_inline void conn_prefetch_lock(struct flow *flow)
 {
 	struct conn_lock *lock = TABLE_AT(locks, conn_lock_index(flow));
@@ -405,8 +478,8 @@ static __always_inline void conn_prefetch_lock(struct flow *flow)
 }
 
 /*
- * Locks this key, so that no other processor opens the same connection; 0: another one held it too
- * long.
+ * Takes the flow's spinlock, so that no other CPU opens or moves the same connection. Returns the lock, or NULL if
+ * another CPU still holds it after MAX_LOCK_SPINS retries.
  */
 static __always_inline struct conn_lock *conn_lock(struct flow *flow)
 {

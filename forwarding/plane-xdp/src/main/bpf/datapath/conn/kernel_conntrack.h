@@ -1,16 +1,26 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * kernel_conntrack: does the packet belong to a connection that the kernel knows? Where the firewall gives the
- * servers' own calls a virtual address as source, the answers come to the service, and only conntrack
- * knows whose they are. It is asked before a new entry is opened.
+ * kernel_conntrack: asks the kernel's conntrack whether a packet to a VIP is the reply to an outgoing connection.
  *
- * in:       a packet without an entry
- * out:      a question for the program in sluice_tracked.bpf.c, which runs and starts this one again
+ * A firewall rule may give the servers' own outgoing connections a VIP as their source address. The replies to such a
+ * connection are then addressed to the VIP, and can match a service, for example one that covers all ports. Only
+ * conntrack can distinguish them from a client's packets, so the slow path queries conntrack before it creates an
+ * entry.
+ *
+ * in:       a packet without a connection entry
+ * out:      a query for the program in sluice_tracked.bpf.c, which runs it and then restarts the slow path
  * maps:     questions
- * verdicts: tracked: an answer that the kernel delivers
+ * verdicts: tracked: a reply that is left to the kernel
  *
- * Nothing is asked without such a rule, nor about a SYN, which is nobody's answer. The program is an object of
- * its own, as kernels before 5.18 cannot ask: there it is not loaded.
+ * A query takes two passes through the slow path:
+ *   1. conn_admit() finds no result for the flow, and returns VERDICT_TRACKED. kernel_ct_prepare_query() stores the
+ *      packet's addresses and ports, and the hook tail-calls PROGRAM_KERNEL_CT.
+ *   2. That program stores the result, and tail-calls the slow path again. A reply then passes to the kernel, and any
+ *      other packet may open a connection.
+ *
+ * No query is made unless the firewall has such a rule (FEATURE_KERNEL_CT), and none for a plain SYN, which cannot be a
+ * reply. The querying program is a separate BPF object, because kernels before 5.18 offer no conntrack lookup. On those
+ * kernels it is not loaded.
  */
 #ifndef SLUICE_KERNEL_CONNTRACK_H
 #define SLUICE_KERNEL_CONNTRACK_H
@@ -18,15 +28,16 @@
 #include "../../include/packet.h"
 #include "../../include/hook.h"
 
+/* A conntrack query and its result. The slow path writes the query, and sluice_tracked.bpf.c writes `is_reply`. */
 struct kernel_ct_query {
-	__u64 flow_key; /* the key of the connection that it is about, once it is answered; 0: none */
-	__u32 is_reply; /* the answer: the kernel expects the packet */
-	__u32 tuple_len; /* of the ends below */
+	__u64 flow_key; /* the key of the flow that the query and its result belong to, or 0 if there is no query */
+	__u32 is_reply; /* the result: 1 if conntrack knows the packet as a reply */
+	__u32 tuple_len; /* the size of `tuple` in bytes, which also identifies the address family */
 	struct bpf_sock_tuple tuple;
 	__u32 protocol;
 };
 
-/* 0 -> a processor has one packet at a time. */
+/* Scratch memory. One entry per CPU is enough, because a CPU processes one packet at a time. */
 PERCPU_MAP(questions, struct kernel_ct_query, 1);
 
 static __always_inline struct kernel_ct_query *kernel_ct_query_scratch(void)
@@ -36,7 +47,10 @@ static __always_inline struct kernel_ct_query *kernel_ct_query_scratch(void)
 	return bpf_map_lookup_elem(&questions, &zero);
 }
 
-/* Is the packet the kernel's, or is that still to be asked? */
+/*
+ * Returns true if conntrack knows the packet as a reply, or if conntrack has yet to be queried. Returns false, and
+ * clears the query, if the packet is not a reply.
+ */
 static __always_inline bool kernel_ct_is_reply_or_unknown(__u64 flow_key)
 {
 	struct kernel_ct_query *query = kernel_ct_query_scratch();
@@ -50,7 +64,10 @@ static __always_inline bool kernel_ct_is_reply_or_unknown(__u64 flow_key)
 	return query->is_reply;
 }
 
-/* Writes the question; 0: it has been answered. */
+/*
+ * Stores the query for a packet with VERDICT_TRACKED, and returns true if the caller must run the query. On the second
+ * pass the flow already has its result, so the function clears the query and returns false.
+ */
 static __always_inline bool kernel_ct_prepare_query(struct packet *pkt, __u64 flow_key)
 {
 	struct kernel_ct_query *query = kernel_ct_query_scratch();

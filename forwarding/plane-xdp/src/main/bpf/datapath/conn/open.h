@@ -1,16 +1,21 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * open: opens connections, and promotes them from the embryonic table to the main one.
+ * open: opens new connections, and promotes them from the embryonic table to the main table.
+ *
+ * conn_open() handles a client's packet that has no usable connection entry. Under the flow's lock, it searches the
+ * tables once more, applies the access lists, the SYN proxy and the rate limits (conn_admit()), picks a real server by
+ * persistence or by the scheduler, and inserts the entry. The slow path calls it from connection.h, and the fast path
+ * calls it for ordinary SYNs from fast_syn.h.
  *
  * in:       client, destination and event (struct conn_request)
- * out:      a real's number; an entry
+ * out:      the real server's index; a connection entry
  * maps:     conns, embryos, locks, loads, reals (read), services, pool, traffic
  * verdicts: no_connection, tracked, blocked, denied, proxied, defended, limited, guarded, no_call, no_server,
  *           collision, contended, broken
  *
- * TCP begins in the embryonic table; the first ACK moves it to the main one, so a flood of SYNs
- * never evicts an established connection. UDP begins in the main table. SCTP is as TCP, with INIT for
- * the SYN.
+ * A TCP connection starts in the embryonic table, which holds only half-open connections. The first ACK moves the entry
+ * to the main table (conn_promote()). A SYN flood can therefore evict other half-open connections, but never an
+ * established one. SCTP works like TCP, with INIT in the place of the SYN. A UDP flow starts in the main table.
  */
 #ifndef SLUICE_OPEN_H
 #define SLUICE_OPEN_H
@@ -26,9 +31,11 @@
 #include "kernel_conntrack.h"
 
 /*
- * While connections are migrated, from an old plane or from another director, a packet without an entry is
- * dropped: it is sent again, and may have its entry then. A refusal would end the connection, and so would
- * a server that does not know it.
+ * Returns whether connections are being copied to this data plane, from a replaced plane or from another director.
+ *
+ * During that time, callers drop a TCP or SCTP packet that has no entry and does not start a connection. The sender
+ * retransmits the packet, and the entry may have arrived by then. A reset would end the connection, and so would
+ * forwarding the packet to a server that does not know it.
  */
 static __always_inline bool migrate_in_progress(void)
 {
@@ -38,19 +45,22 @@ static __always_inline bool migrate_in_progress(void)
 	       (from && bpf_ktime_get_ns() >= from);
 }
 
-/* Is a packet that opens a connection certainly without an entry in the main table? Mostly it is. */
+/*
+ * Returns whether the packet is a SYN or INIT that, according to the Bloom filter, has no entry in the main table. This
+ * is true for most SYNs.
+ */
 static __always_inline bool conn_is_surely_new_inline(struct flow *flow, __u32 event)
 {
 	return (event == EV_SYN || event == EV_INIT) && !conn_filter_may_contain(flow->hash);
 }
 
-/* The same as a call, which the stages have the time for. */
+/* conn_is_surely_new_inline() as a global function, for the slow path, which can afford the call. */
 __noinline int conn_is_surely_new(struct flow *flow, __u32 event)
 {
 	return flow && conn_is_surely_new_inline(flow, event);
 }
 
-/* Does the service answer each SYN without an entry by a cookie? */
+/* Returns whether the service currently responds with a SYN cookie to every SYN that has no entry. */
 static __always_inline bool synproxy_is_active(__u32 service_idx)
 {
 	struct service *service = TABLE_AT(services, service_idx);
@@ -60,8 +70,9 @@ static __always_inline bool synproxy_is_active(__u32 service_idx)
 }
 
 /*
- * Searches a table again, now that the key is locked. The real's number, or -1. absent: the result of
- * conn_is_surely_new().
+ * Searches one table again under the flow's lock, because another CPU may have opened the connection in the meantime.
+ * Returns the real server's index if the entry is usable, or -1 if the caller needs a new entry. An entry that has
+ * expired, or that a new SYN replaces, is deleted. `absent` is the result of conn_is_surely_new().
  */
 static __always_inline int conn_recheck_locked(enum conn_table table, struct conn_request *req,
 					       bool absent)
@@ -76,13 +87,19 @@ static __always_inline int conn_recheck_locked(enum conn_table table, struct con
 		return -1;
 	if (conn_is_usable(conn, meta, req->event, req->flow.now))
 		return meta & REAL_MASK;
-	/* A paused server has weight 0, too, and redispatch_syn() has to see its entry first. */
+	/*
+	 * A paused server also has weight 0, which can make its entry reusable. redispatch_syn() must see that entry
+	 * before it is deleted, so the caller has to do the lookup that it skipped.
+	 */
 	if (req->lookup_skipped && config.features & FEATURE_REDISPATCH &&
 	    conn_state(meta) != ST_TIME_WAIT)
 		return meta & REAL_MASK;
 	if (conn_is_reusable(meta, req->event))
 		stats_count_event(EVENT_REUSED);
-	/* Until its client has answered the cookie, an ended entry keeps a peer's older copy out: stale_entry.h. */
+	/*
+	 * With the SYN proxy, an entry in TIME_WAIT stays until the client has returned its cookie. Until then, the
+	 * entry keeps a peer's older copy of the connection out of the table (stale_entry.h).
+	 */
 	if (table == TABLE_MAIN && req->event == EV_SYN && conn_state(meta) == ST_TIME_WAIT &&
 	    synproxy_is_active(req->flow.service_idx))
 		return -1;
@@ -90,7 +107,10 @@ static __always_inline int conn_recheck_locked(enum conn_table table, struct con
 	return -1;
 }
 
-/* Does the client keep a connection from the same port to the same server, through another service? */
+/*
+ * Returns whether the client keeps a connection from the same port to the same NAT server through another service. The
+ * server's replies to the two connections would be indistinguishable (collision.h).
+ */
 __noinline int conn_collides(struct conn_request *req, __u32 real_idx)
 {
 	struct endpoint *ep = endpoint_scratch();
@@ -98,12 +118,15 @@ __noinline int conn_collides(struct conn_request *req, __u32 real_idx)
 
 	if (!req || !first_idx)
 		return 0;
-	req->template = req->flow; /* no longer needed */
+	req->template = req->flow; /* the template is no longer needed, so its field holds a working copy */
 	return collision_exists(&req->template, real_idx, first_idx,
 				req->from_icmp ? CLAIMANT_ICMP_ERROR : CLAIMANT_PACKET);
 }
 
-/* A packet that may open a TCP connection, or one of SCTP. */
+/*
+ * Returns whether a TCP or SCTP packet may open a connection. A SYN or INIT always may. With sloppy_tcp or sloppy_sctp,
+ * so may any other packet except a reset or ABORT, unless connections are being migrated.
+ */
 static __always_inline bool conn_event_may_open(__u32 event)
 {
 	if (event >= EV_SCTP)
@@ -113,7 +136,10 @@ static __always_inline bool conn_event_may_open(__u32 event)
 	       (event != EV_RST && config.knobs & KNOB_SLOPPY_TCP && !migrate_in_progress());
 }
 
-/* The ACK of a client whose SYN was not remembered, or may not have been (flood.h). */
+/*
+ * Returns whether the packet may be the ACK of a handshake whose SYN got no entry. That happens behind the SYN proxy,
+ * and when SYNs are forwarded statelessly during a flood (flood.h).
+ */
 static __always_inline bool conn_is_stateless_ack(struct conn_request *req, struct service *service)
 {
 	return req->event == EV_ACK && proto_has_states(req->protocol) &&
@@ -122,6 +148,7 @@ static __always_inline bool conn_is_stateless_ack(struct conn_request *req, stru
 		 !migrate_in_progress()));
 }
 
+/* Returns the first state of a new TCP or SCTP entry, which depends on the packet that opens it. */
 static __always_inline __u32 conn_initial_state(__u32 real_idx, struct conn_request *req)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
@@ -133,7 +160,10 @@ static __always_inline __u32 conn_initial_state(__u32 real_idx, struct conn_requ
 
 #define FTP_DATA_PORT_BE bpf_htons(20)
 
-/* This processor's slot for a service's limit. What it took in advance in an earlier tick goes back. */
+/*
+ * Returns this CPU's slot for a service's rate limit, or NULL if another service has the slot. On the slot's first use
+ * in a jiffy, the unused part of an earlier reservation is returned to the service that it was taken from.
+ */
 static __always_inline struct percpu_slot *ratelimit_percpu_slot(__u32 service_idx)
 {
 	__u64 flushed;
@@ -150,8 +180,11 @@ static __always_inline struct percpu_slot *ratelimit_percpu_slot(__u32 service_i
 }
 
 /*
- * The service's limit of new connections in a second. Two processors may both begin a new one. Busy processors take
- * connections in advance, together less than a hundredth of the limit.
+ * Counts a new connection against the service's limit per second (max_new_connections). Returns 1 if the connection is
+ * admitted.
+ *
+ * There is no lock, so two CPUs may both start the same one-second window. To avoid contention on the counter, busy
+ * CPUs reserve connections in batches, which together are less than 1% of the limit.
  */
 __noinline int ratelimit_admit_service(struct service *service, __u32 service_idx, __u32 now)
 {
@@ -160,11 +193,11 @@ __noinline int ratelimit_admit_service(struct service *service, __u32 service_id
 
 	if (!service)
 		return 0;
-	/* Another processor may have begun the second with a newer clock. */
+	/* Start a new window after a second. The margin allows for another CPU having started it with a later time. */
 	if (now - READ_ONCE(service->rate_window_start) + MAX_CLOCK_SKEW >=
 	    2 * config.half_second + MAX_CLOCK_SKEW) {
 		if (DRY_RUN)
-			return 1; /* the first one of a new second */
+			return 1; /* the first connection of a window is always admitted */
 		WRITE_ONCE(service->rate_window_start, now);
 		WRITE_ONCE(service->rate_count, 0);
 	}
@@ -188,7 +221,10 @@ __noinline int ratelimit_admit_service(struct service *service, __u32 service_id
 	return 1;
 }
 
-/* Is the packet an answer, or still to be asked about? conntrack knows TCP and UDP. */
+/*
+ * Returns whether the kernel's conntrack knows the packet as a reply, or has yet to be queried (kernel_conntrack.h).
+ * Only TCP and UDP packets are queried.
+ */
 static __always_inline bool kernel_ct_may_own(struct conn_request *req)
 {
 	return config.features & FEATURE_KERNEL_CT && (req->event != EV_SYN || req->is_syn_ack) &&
@@ -196,7 +232,10 @@ static __always_inline bool kernel_ct_may_own(struct conn_request *req)
 	       kernel_ct_is_reply_or_unknown(req->flow.key);
 }
 
-/* A handshake begins (1) or is completed (-1): Java switches the SYN proxy by how many are not. */
+/*
+ * Counts a handshake that starts (`delta` is 1) or completes (`delta` is -1). The daemon switches the SYN proxy on and
+ * off by the number of incomplete handshakes.
+ */
 static __always_inline void synproxy_count_half_open(__u32 service_idx, int delta)
 {
 	struct service *service = TABLE_AT(services, service_idx);
@@ -205,7 +244,11 @@ static __always_inline void synproxy_count_half_open(__u32 service_idx, int delt
 		stats_add_for_service(service_idx, PERCPU_COUNTER_HALF_OPEN, delta);
 }
 
-/* Is the packet for the SYN proxy, before it may open a connection? */
+/*
+ * Returns whether the packet must go to the SYN proxy before it may open a connection. That is not necessary once the
+ * client's cookie is verified, or while the proxy is idle and the packet can open a connection by itself. Also counts
+ * the handshake.
+ */
 static __always_inline bool synproxy_needs_challenge(struct conn_request *req,
 						     struct service *service)
 {
@@ -219,14 +262,20 @@ static __always_inline bool synproxy_needs_challenge(struct conn_request *req,
 		 (req->rescheduled || conn_event_may_open(req->event)));
 }
 
-/* Is the client allowed to open it? 0, or -verdict. */
+/*
+ * Decides whether the packet may open a connection. Checks the kind of packet, conntrack, the block and access lists,
+ * the SYN proxy, the drop_packet defense, the rate limits and the SIP Call-ID. Returns 0, or a negated verdict.
+ */
 static __always_inline int conn_admit(struct conn_request *req, struct service *service)
 {
 	__u32 rate;
 
 	if (req->event == EV_IPSEC)
 		return -VERDICT_NO_CONNECTION;
-	/* A removed service stays in the index for its entries. A program may listen at its address by now. */
+	/*
+	 * A removed service stays in the lookup table for its existing entries. New connections go to the kernel,
+	 * because a local program may listen on that address by now.
+	 */
 	if (service->flags & SERVICE_REMOVED)
 		return -VERDICT_NO_SERVICE;
 	if (proto_has_states(req->protocol) && !req->rescheduled &&
@@ -234,12 +283,12 @@ static __always_inline int conn_admit(struct conn_request *req, struct service *
 		return -VERDICT_NO_CONNECTION;
 	if (!DRY_RUN && kernel_ct_may_own(req))
 		return -VERDICT_TRACKED;
-	/* Active FTP's data, which a server sends. */
+	/* Source port 20 is a data connection of active FTP, which comes from a server and not from a client. */
 	if ((__u16)(req->flow.key >> 32) == FTP_DATA_PORT_BE)
 		return -VERDICT_NO_CONNECTION;
 	if (acl_is_blocked(&req->flow))
 		return -VERDICT_BLOCKED;
-	/* One question for services that have neither. */
+	/* The outer test lets a service with neither feature skip both with one comparison. */
 	if (service->flags & (SERVICE_ACCESS_LIST | SERVICE_SYNPROXY)) {
 		if (service->flags & SERVICE_ACCESS_LIST && !acl_allows(service, &req->flow))
 			return -VERDICT_DENIED;
@@ -263,11 +312,20 @@ static __always_inline int conn_admit(struct conn_request *req, struct service *
 	return 0;
 }
 
-/* In addition to the verdicts: the flow needs an entry; it has one after all. */
+/*
+ * Results besides a real server's index and a negated verdict. FLOW_NEW means that the flow needs a new entry.
+ * FLOW_EXISTS means that the flow has, or may have, an entry that the caller must look up.
+ */
 #define FLOW_NEW -100
 #define FLOW_EXISTS -103
 
-/* A new connection: the real's number, or -verdict. */
+/*
+ * Opens a connection: admits the client, picks a real server and inserts the entry, all under the flow's lock. Returns
+ * the real server's index, or a negated verdict.
+ *
+ * If the flow turns out to have a usable entry, returns that entry's server, or FLOW_EXISTS if the caller has set
+ * req->lookup_skipped.
+ */
 __noinline int conn_open(struct conn_request *req)
 {
 	struct conn_lock *lock;
@@ -315,7 +373,7 @@ __noinline int conn_open(struct conn_request *req)
 	}
 	real_idx = result;
 	state = proto_has_states(req->protocol) ? conn_initial_state(real_idx, req) : ST_UDP_NEW;
-	/* A connection first seen in the middle has no handshake left. */
+	/* A connection that is first seen after its handshake goes straight into the main table. */
 	created = proto_has_states(req->protocol) && !state_is_new_established(state)
 			  ? embryo_insert(&req->flow, real_idx, state)
 			  : conn_insert(&req->flow, real_idx, state);
@@ -323,7 +381,10 @@ __noinline int conn_open(struct conn_request *req)
 		result = -VERDICT_CONTENDED;
 		goto out;
 	}
-	/* Behind the SYN proxy the server has yet to accept the connection: tc_synproxy_handle_synack() counts that. */
+	/*
+	 * Behind the SYN proxy, the server has yet to accept the connection. tc_synproxy_handle_synack() counts the
+	 * handshake when it does.
+	 */
 	if (state_is_new_established(state) &&
 	    !(service->flags & SERVICE_SYNPROXY && synproxy_is_verified(&req->flow)))
 		stats_count_handshake(req->flow.service_idx);
@@ -337,8 +398,12 @@ out:
 }
 
 /*
- * After the first ACK, moves the entry from the embryonic table to the main one. The next packet
- * retries.
+ * Moves the flow's entry from the embryonic table to the main table when its handshake completes, together with its
+ * local port. Always returns 0. If the lock or the insertion fails, the entry stays half-open, and the next packet
+ * tries again.
+ *
+ * The new entry is written before the old one is deleted, so that the flow has an entry at all times
+ * (conn_find_promoted()).
  */
 __noinline int conn_promote(struct conn_request *req)
 {
@@ -358,12 +423,16 @@ __noinline int conn_promote(struct conn_request *req)
 			state = req->event >= EV_SCTP ? ST_SCTP_ESTABLISHED_NEW
 						      : ST_ESTABLISHED_NEW;
 			/*
-			 * During a handover the handshake may be a peer's, and this ACK the last segment of its
-			 * connection. The entry keeps the handshake's time, so that the peer's copy of the end is newer.
+			 * During a handover, the handshake may have been copied from a peer, and this ACK may be the
+			 * last segment of a connection that has ended there. The entry keeps the handshake's time, so
+			 * that the peer's copy of the closed connection counts as newer.
 			 */
 			if (config.knobs & KNOB_AWAITING_SYNC && req->event != EV_FIN)
 				req->flow.last_seen = READ_ONCE(conn->last_seen);
-			/* Counted twice for a moment, it could overload the server. */
+			/*
+			 * INSERT_COUNTED avoids counting the connection twice for a moment, which could mark the server
+			 * as overloaded.
+			 */
 			if (conn_insert(&req->flow, real_idx, state | INSERT_COUNTED)) {
 				if (config.features & FEATURE_FNAT) {
 					conn_lport_move(&req->flow, 0);

@@ -1,16 +1,23 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * rehash: moves entries to their place after the part of the main table in use was resized.
+ * rehash: moves connection entries to their primary sets after the main table has been resized, or out of overflow
+ * sets.
  *
- * in:       sets of the table, in turn; Java runs it when the part has grown or shrunk
- * (TableResizer.java)
- * out:      how many entries were at other places
+ * Only a part of the main table is in use, and an entry's sets depend on the size of that part (conn_sets.h). When the
+ * part doubles, for example, about half of the entries belong into other sets. Lookups still find such entries, but
+ * only on the slow path.
+ *
+ * No packet runs this code. The daemon runs the program sluice_move as a BPF test run (TableResizer.java), with a
+ * struct rehash_progress as the packet, while other CPUs keep forwarding. Each run handles REHASH_SET_BATCH sets.
+ *
+ * in:       a range of sets of the main table
+ * out:      the number of entries that were outside their primary sets
  * maps:     conns, clients6 (read, write), services (read), locks
  * verdicts: none
  *
- * As conn_promote() does it: with the key locked the entry is written to its new place, then the old one is
- * deleted, so that a packet finds at least one of them at any time. Nothing gives way to an entry that has a
- * place.
+ * An entry is moved as in conn_promote(): under the flow's lock, the copy is written first and the old entry is deleted
+ * afterward, so that at least one of them exists at any time. A move never evicts a live entry. If there is no space,
+ * the entry stays where it is.
  */
 #ifndef SLUICE_REHASH_H
 #define SLUICE_REHASH_H
@@ -19,11 +26,12 @@
 #include "../fnat/conn_lport.h"
 #include "states.h"
 
-/* The place that an entry was found at. */
+/* Where an entry was found: in one of its primary sets, in an overflow set, or in a set of the previous table size. */
 #define LOCATION_PRIMARY 0
-#define LOCATION_OVERFLOW 1 /* there was no room */
+#define LOCATION_OVERFLOW 1 /* both primary sets were full */
 #define LOCATION_BEFORE_RESIZE 2
 
+/* Returns the LOCATION_… of an entry with this hash that is stored in `set`. */
 static __always_inline int rehash_locate(__u32 set, __u64 hash)
 {
 	__u64 overflow = READ_ONCE(config.overflow);
@@ -33,13 +41,19 @@ static __always_inline int rehash_locate(__u32 set, __u64 hash)
 		return LOCATION_PRIMARY;
 #pragma nounroll
 	for (__u32 i = CHOICE_OVERFLOW; i < CHOICE_BEFORE_RESIZE; i++)
-		/* If nobody looks for overflow, only its former place leads to it. */
+		/*
+		 * If the choice's bit is clear, lookups do not search it, and find the entry only by the previous table
+		 * size.
+		 */
 		if (overflow & OVERFLOW_BIT(i) && set == conn_set_index(TABLE_MAIN, hash, i))
 			return LOCATION_OVERFLOW;
 	return LOCATION_BEFORE_RESIZE;
 }
 
-/* The flow that an entry is of; 0: its service is gone. */
+/*
+ * Rebuilds the flow of the entry at `set` and `way` from the entry's key. Returns true, or false if the service does
+ * not exist.
+ */
 static __always_inline bool rehash_flow_init(struct flow *flow, __u64 key, __u32 set, __u32 way)
 {
 	__u32 service_idx = key >> SERVICE_SHIFT;
@@ -56,7 +70,10 @@ static __always_inline bool rehash_flow_init(struct flow *flow, __u64 key, __u32
 	return true;
 }
 
-/* The copy is there: what happened to the entry meanwhile counts. */
+/*
+ * Deletes the old entry once its copy exists. If another CPU has deleted the old entry or changed its state in the
+ * meantime, corrects the server's counts so that they match the copy.
+ */
 static __always_inline void rehash_remove_old(struct conn *conn, __u64 key, __u32 copied_meta)
 {
 	__u32 meta = conn_unlink(conn, key), real_idx = copied_meta & REAL_MASK,
@@ -68,11 +85,18 @@ static __always_inline void rehash_remove_old(struct conn *conn, __u64 key, __u3
 		load_change_activity(real_idx, state);
 }
 
-/* One way of a set: where its entry lay. */
+/*
+ * Moves the entry at `set` and `way` if it is outside its primary sets. Returns the LOCATION_… at which the entry was
+ * found, whether or not the move succeeded. A free or locked way counts as LOCATION_PRIMARY.
+ */
 __noinline int rehash_entry(__u32 set, __u32 way)
 {
 	struct conn_set *entries = TABLE_AT(conns, set);
-	struct flow flow = {}; /* on the stack: a packet may come in between and use a processor's own space */
+	/*
+	 * The flow is on the stack, because a packet may interrupt the test run and overwrite the per-CPU scratch
+	 * memory.
+	 */
+	struct flow flow = {};
 	struct conn *conn;
 	struct conn_lock *lock;
 	__u64 key;
@@ -89,7 +113,11 @@ __noinline int rehash_entry(__u32 set, __u32 way)
 	if (location == LOCATION_PRIMARY)
 		return location;
 	if (location == LOCATION_OVERFLOW)
-		conn_filter_set(flow.hash, conn_filter_overflow_bits(flow.hash)); /* it may have been near, and stay */
+		/*
+		 * The set may have been a primary one when the entry was inserted, so the filter may lack the overflow
+		 * bits. Lookups need those bits if the entry stays here.
+		 */
+		conn_filter_set(flow.hash, conn_filter_overflow_bits(flow.hash));
 	lock = conn_lock(&flow);
 	if (!lock)
 		return location;
@@ -108,17 +136,19 @@ __noinline int rehash_entry(__u32 set, __u32 way)
 
 #define REHASH_SET_BATCH 64
 
-/* Position and results, in the packet of the test-run. */
+/* The position and the results of a rehash, which the daemon passes as the packet of the test run. */
 struct rehash_progress {
-	__u32 next_set;     /* the next one */
-	__u32 overflow_count; /* entries that were found there */
+	__u32 next_set;     /* the first set of the next batch; each run advances it */
+	__u32 overflow_count; /* entries found in an overflow set; each run adds to it */
+	/* Entries found in a set of the previous table size. Each run adds to it. */
 	__u32 old_count;
 	__u32 spare;
 };
 
+/* Moves the entries of the next REHASH_SET_BATCH sets, and updates `progress`. */
 static __always_inline void rehash_batch(struct rehash_progress *progress)
 {
-	__u32 set = progress->next_set, found = 0; /* spilled ones, and former ones from bit 16 on */
+	__u32 set = progress->next_set, found = 0; /* low 16 bits: overflow_count; high 16 bits: old_count */
 
 #pragma nounroll
 	for (__u64 i = 0; i < REHASH_SET_BATCH; i++, set++) {
@@ -131,7 +161,7 @@ static __always_inline void rehash_batch(struct rehash_progress *progress)
 			int location = READ_ONCE(entries->way[way].key) ? rehash_entry(set, way)
 									: LOCATION_PRIMARY;
 
-			/* Without branches, or the verifier would follow every possible count. */
+			/* Count without branches, or the verifier would follow every possible value of the counts. */
 			found += (location & LOCATION_OVERFLOW) +
 				 ((__u32)(location & LOCATION_BEFORE_RESIZE) << 15);
 		}

@@ -1,15 +1,28 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * states: the state machine of connections, and whether an entry is still valid.
+ * states: the TCP state machine of a connection entry, and the rules for whether an entry is still usable.
  *
- * in:       an entry, the packet's event and side
- * out:      the entry's state and time
+ * An entry's state selects its timeout, decides whether it counts as an active connection of its server, and whether a
+ * new SYN from the same client port may get another server. Requests and NAT replies that find an entry call
+ * conn_is_usable() and conn_update_state(). The fast path skips them for packets that cannot change the state
+ * (fast_refresh_conn()).
+ *
+ * in:       an entry; the packet's event, and the side that it comes from
+ * out:      the entry's new state and time
  * maps:     conns, embryos (write), reals, config (read)
  * verdicts: none
  *
- * The states are IPVS's (docs/development/ipvs.md#states-and-times); with direct routing only the
- * client's side is seen. An entry is NEW until a packet comes `half_second` after its creation, and is not
- * refreshed until then. sctp.h has the states of SCTP.
+ * The states are those of IPVS (docs/development/ipvs.md#states-and-times), and the table next_state has all
+ * transitions. They depend only on the TCP flags, not on sequence numbers. With direct routing and tunnels, replies
+ * bypass the director, so only the client's packets are seen. A connection that the client closes typically goes
+ * through these states:
+ *
+ *   direct routing  NONE -SYN-> SYN_RECV -ACK-> ESTABLISHED -FIN-> FIN_WAIT
+ *   NAT             NONE -SYN-> SYN_RECV -ACK-> ESTABLISHED -FIN-> CLOSE_WAIT -server's FIN-> TIME_WAIT
+ *
+ * Unlike in IPVS, a connection is first ESTABLISHED_NEW, and a UDP flow is first UDP_NEW. The entry leaves that state
+ * with the first packet that arrives at least half a second later, and its time is not refreshed until then. Such
+ * entries are evicted before those that have proved to be in use (insert.h). sctp.h has the states of SCTP.
  */
 #ifndef SLUICE_STATES_H
 #define SLUICE_STATES_H
@@ -18,6 +31,7 @@
 #include "../packet/sctp.h"
 #include "table.h"
 
+/* Abbreviations for the table next_state. They are undefined again at the end of this file. */
 #define NO ST_NONE
 #define ES ST_ESTABLISHED
 #define EN ST_ESTABLISHED_NEW
@@ -31,21 +45,27 @@
 #define LI ST_LISTEN
 #define SA ST_SYNACK
 
-/* The side that a packet comes from, and whether the other one is seen. */
+/* The side that a packet comes from, and whether the director also sees the other side. */
 enum conn_side {
-	SIDE_CLIENT_ONLY = 0,	 /* the client's, and the server's is not seen: DR */
-	SIDE_CLIENT = 1, /* the client's, NAT */
+	SIDE_CLIENT_ONLY = 0,	 /* from the client, and replies bypass the director: direct routing and tunnels */
+	SIDE_CLIENT = 1, /* from the client, and replies pass through the director: NAT */
+	/* From a NAT server. */
 	SIDE_SERVER = 2,
 };
 
-#define SECURE_TCP_OFFSET 3 /* with secure_tcp: the second half of the table */
+#define SECURE_TCP_OFFSET 3 /* added to the side with secure_tcp, to select the second half of next_state */
 #define TCP_STATES 16
 
 /*
- * The kernel's tcp_states, by side, state and event: rst, syn, fin, ack, none of them. But what a client
- * sends may be forged, as nobody here knows its sequence numbers: a closed connection that goes on lives, and
- * no packets of a client alone lead to TIME_WAIT, from where a SYN gets another server. A server's SYN-ACK
- * makes an established entry NEW: the entry was stale, and sync has to send the new connection's numbers.
+ * The TCP transitions, indexed by side, current state and event. The five columns are RST, SYN, FIN, ACK, and a segment
+ * with none of these flags.
+ *
+ * The table follows the kernel's tcp_states, with three differences. The first two exist because the director does not
+ * know the sequence numbers, so any packet from a client may be forged:
+ *   - A closed connection that continues to send becomes established again.
+ *   - Packets from the client alone never lead to TIME_WAIT, in which a SYN gets another server.
+ *   - A server's SYN-ACK makes an established entry ESTABLISHED_NEW. The entry was stale, and connection sync has to
+ *     send the sequence offsets of the new connection.
  */
 const __u8 next_state[2 * SECURE_TCP_OFFSET][TCP_STATES][8] = {
 	[SIDE_CLIENT_ONLY] = {
@@ -98,6 +118,7 @@ const __u8 next_state[2 * SECURE_TCP_OFFSET][TCP_STATES][8] = {
 	},
 };
 
+/* Returns the state that follows a TCP or SCTP event from the given side. */
 static __always_inline __u32 state_next(__u32 side, __u32 state, __u32 event)
 {
 	__u32 table = config.knobs & KNOB_SECURE_TCP ? side + SECURE_TCP_OFFSET : side;
@@ -109,12 +130,15 @@ static __always_inline __u32 state_next(__u32 side, __u32 state, __u32 event)
 	return next_state[table][state & (TCP_STATES - 1)][event & 7];
 }
 
-/* Established, but without a packet since `half_second`. */
+/*
+ * Returns whether the connection is established, but has yet to be confirmed by a packet at least half a second later.
+ */
 static __always_inline bool state_is_new_established(__u32 state)
 {
 	return state == ST_ESTABLISHED_NEW || state == ST_SCTP_ESTABLISHED_NEW;
 }
 
+/* Returns the current time in jiffies. Tests replace the kernel's clock with config.clock. */
 static __always_inline __u32 clock_now(void)
 {
 	if (LOAD_TIME_CONST(test_clock))
@@ -122,12 +146,16 @@ static __always_inline __u32 clock_now(void)
 	return (__u32)bpf_jiffies64();
 }
 
+/* Returns the enum conn_side of a client's packets to this server. */
 static __always_inline __u32 real_client_side(struct real *real)
 {
 	return real->method == METHOD_NAT ? SIDE_CLIENT : SIDE_CLIENT_ONLY;
 }
 
-/* An FTP login must follow its client's persistence entry, as its data connections do. A drain may have moved that. */
+/*
+ * Returns whether the service is an FTP service. A new FTP login must follow the client's persistence template, as its
+ * data connections do, and a drain may have moved that template to another server.
+ */
 static __always_inline bool svc_is_ftp(__u32 service_idx)
 {
 	struct service *service = TABLE_AT(services, service_idx);
@@ -135,7 +163,10 @@ static __always_inline bool svc_is_ftp(__u32 service_idx)
 	return service && service->ftp;
 }
 
-/* Is a SYN, or an INIT, on this entry a new connection? docs/development/ipvs.md#reused-ports */
+/*
+ * Returns whether a SYN or INIT replaces this entry, so that the scheduler picks a server again. The rules depend on
+ * conn_reuse_mode: see docs/development/ipvs.md#reused-ports.
+ */
 static __always_inline bool conn_is_reusable(__u32 meta, __u32 event)
 {
 	__u32 state = conn_state(meta), real_idx = meta & REAL_MASK, mode;
@@ -152,18 +183,23 @@ static __always_inline bool conn_is_reusable(__u32 meta, __u32 event)
 	if (state == ST_FIN_WAIT && real_client_side(real) == SIDE_CLIENT_ONLY &&
 	    (mode & 2 || (mode && svc_is_ftp(real->service_idx))))
 		return true;
-	/* Closed perhaps by a stranger: its server keeps it, but one that is to get no new connections. */
+	/*
+	 * A forged reset may have closed the entry, so it keeps its server, unless that server has weight 0 and must
+	 * get no new connections.
+	 */
 	if (mode & 3 && (state == ST_CLOSE || state == ST_SCTP_CLOSED))
 		return !real->weight;
 	return config.knobs & KNOB_EXPIRE_NODEST && !real->weight;
 }
 
+/* Returns whether the packet belongs to this entry: the entry has not expired, and the packet does not replace it. */
 static __always_inline bool conn_is_usable(struct conn *conn, __u32 meta, __u32 event, __u32 now)
 {
 	return !conn_is_reusable(meta, event) &&
 	       !conn_is_expired(meta, now - READ_ONCE(conn->last_seen));
 }
 
+/* Returns the state that follows one of the …_NEW states once the connection has proved to be in use. */
 static __always_inline __u32 state_confirmed(__u32 state)
 {
 	if (state == ST_SCTP_ESTABLISHED_NEW)
@@ -184,8 +220,11 @@ static __always_inline bool svc_has_redispatch(__u32 service_idx)
 }
 
 /*
- * state_next() of an entry. With redispatch, SYNACK says that a SYN had data. The server's packets may get lost, so
- * only the client shows that it will not repeat that SYN. That overrides secure_tcp, which waits for the server.
+ * Returns the entry's next state. This is state_next(), except for ST_SYNACK in a service with redispatch.
+ *
+ * With redispatch, ST_SYNACK marks a handshake whose SYN carried data. The server's packets may be lost on their way to
+ * the client, so only a packet from the client shows that it will not retransmit that SYN. The entry therefore leaves
+ * ST_SYNACK only on a client's packet. This overrides secure_tcp, which would wait for the server.
  */
 static __always_inline __u32 conn_next_state(struct conn *conn, __u32 side, __u32 state,
 					     __u32 event)
@@ -199,7 +238,10 @@ static __always_inline __u32 conn_next_state(struct conn *conn, __u32 side, __u3
 	return side == SIDE_SERVER || next == ST_SYN_RECV ? state : next;
 }
 
-/* A packet of an existing connection: updates its state and time. */
+/*
+ * Updates an entry's state and time for one packet. Flags the entry for connection sync if the state has changed, or if
+ * the connection has been idle for long. `has_states` is 0 for UDP.
+ */
 static __always_inline void conn_update_state(struct conn *conn, __u32 meta, __u32 event, __u32 now,
 					      bool has_states, __u32 side)
 {
@@ -207,7 +249,11 @@ static __always_inline void conn_update_state(struct conn *conn, __u32 meta, __u
 	__u32 next = has_states ? conn_next_state(conn, side, state, event) : state;
 	__u32 last_seen = READ_ONCE(conn->last_seen);
 
-	/* A server's SYN-ACK begins a new connection on the entry, whose time is then that of this handshake. */
+	/*
+	 * An entry in a …_NEW state is left unchanged for half a second, and is confirmed after that. A server's
+	 * SYN-ACK is the exception: it starts a new connection on the entry, which then gets the time of this
+	 * handshake.
+	 */
 	if (next == ST_UDP_NEW ||
 	    (state_is_new_established(next) && !(event == EV_SYN && side == SIDE_SERVER))) {
 		if (state == next && now - last_seen < config.half_second)

@@ -1,27 +1,39 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * table: the connection tables, as data: entries are found, changed and deleted here, and made in
- * insert.h. Used by the connection stage; Java's sweep in ConnectionTable.java keeps the same protocol.
+ * table: finds, updates and deletes entries in the connection tables, which all CPUs share.
+ *
+ * An entry maps a flow (a client's address and port, and a service) to a real server, so that all packets of a
+ * connection reach the same server. The main table `conns` holds established connections, UDP flows and persistence
+ * templates. The embryonic table `embryos` holds half-open connections. The fast and the slow path both use this file,
+ * and insert.h creates the entries. The daemon's sweep (ConnectionTable.java) changes the same memory, and follows the
+ * same protocol.
  *
  * in:       a flow (key, hash, now)
- * out:      an entry found, changed or deleted; the counts of its real server kept exact
+ * out:      the entry that was found, changed or deleted; the connection counts of its real server stay exact
  * maps:     conns, embryos (read, write), loads (atomics), presence, config (read; key_collisions)
  * verdicts: none
  *
- * A set is four entries in one cache line; an entry lies in one of two sets: in the main table by two
- * hashes, so that it can become nearly full, in the embryonic one in neighbours, which cost one miss, or
- * in two others: see conn_sets.h.
- *   find    key, meta, key again.
- *   change  compare-and-swap of meta; who succeeds moves the counts.
- *   claim   compare-and-swap of the victim's key to new|lock, exchange meta (new generation),
- *           take the victim out of the counts, count the new one, store the key without lock.
- *   delete  compare-and-swap of the key to key|lock, exchange meta, uncount, key = 0.
- * Of an IPv6 client the key has a hash, and a second map has its address: find compares it and then looks
- * whether the generation is still the same; claim writes it while the key is locked, but not that of a half
- * open connection for which another one gives way: in a flood it would cost as much again. Opening a
- * connection finds out whether another client has the same key (config.key_collisions): unless there are such
- * two, the key alone is as good. One key is opened by one processor at a time (locks), so there are no two
- * copies of it. include/memory_order.h keeps these steps in order on each processor.
+ * Layout. A set is one cache line with four entries, called ways. An entry is normally in one of its flow's two primary
+ * sets. In the main table, two different hashes select these sets, so that the table can become nearly full. In the
+ * embryonic table, the two sets are adjacent and cost one cache miss. conn_sets.h describes the other sets that an
+ * entry may be in.
+ *
+ * Concurrency. Lookups take no lock. A writer hides a way by setting KEY_LOCK in its key, and each reuse of a way
+ * raises the generation in `meta`, so that a compare-and-swap with an outdated `meta` fails. The four operations are:
+ *   - Find: read the key, then `meta`, then the key again.
+ *   - Change: compare-and-swap `meta`. The CPU that succeeds updates the server's counts.
+ *   - Claim: compare-and-swap the victim's key to the new key | KEY_LOCK, exchange `meta` (new generation), remove the
+ *     victim from the counts, count the new entry, and store the key without KEY_LOCK.
+ *   - Delete: compare-and-swap the key to key | KEY_LOCK, exchange `meta`, set the key to 0, and update the counts.
+ *
+ * include/memory_order.h keeps these steps in order on every CPU. Only one CPU at a time opens a given flow
+ * (conn_lock()), so a flow never gets two entries.
+ *
+ * IPv6. The key holds only a hash of the client's address, and a parallel table holds the full address. A lookup
+ * compares that address, and then checks that the generation has not changed. A claim writes the address while the key
+ * is locked, except when a half-open connection evicts another one, because that would double the cost of a SYN in a
+ * flood. Opening a connection detects whether another client has the same key (config.key_collisions). As long as there
+ * are no two such clients, the key alone identifies the client.
  */
 #ifndef SLUICE_TABLE_H
 #define SLUICE_TABLE_H
@@ -37,14 +49,15 @@ static __always_inline struct conn_set *conn_set_at(enum conn_table table, __u32
 	return table == TABLE_MAIN ? TABLE_AT(conns, set_idx) : TABLE_AT(embryos, set_idx);
 }
 
+/* Returns the full IPv6 client addresses that belong to the entries of a set. */
 static __always_inline struct client_set *conn_client_set_at(enum conn_table table, __u32 set_idx)
 {
 	return table == TABLE_MAIN ? TABLE_AT(clients6, set_idx) : TABLE_AT(embryos6, set_idx);
 }
 
 /*
- * Reads the first two sets of a half-open connection. BPF has no prefetch, but reads in a row wait for memory
- * together.
+ * Prefetches the two primary sets of a half-open connection. BPF has no prefetch instruction, but the cache misses of
+ * consecutive reads overlap.
  */
 static __always_inline void embryo_prefetch(__u64 hash)
 {
@@ -57,8 +70,8 @@ static __always_inline void embryo_prefetch(__u64 hash)
 }
 
 /*
- * Ways are taken in their order, so that the first comparison is nearly always the right one. WAYS:
- * none.
+ * Returns the way of the set that has this key, or WAYS if there is none. Ways are filled in order, so the first
+ * comparison nearly always matches.
  */
 static __always_inline __u64 conn_way_in_set(struct conn_set *set, __u64 key)
 {
@@ -71,11 +84,14 @@ static __always_inline __u64 conn_way_in_set(struct conn_set *set, __u64 key)
 	return READ_ONCE(set->way[3].key) == key ? 3 : WAYS;
 }
 
+/* Returns the entry of the set that has this key, or NULL. */
 static __always_inline struct conn *conn_find_in_set(struct conn_set *set, __u64 key)
 {
 	__u64 way;
 
-	/* Nearly always; the processor goes on from here without having to wait for the key. */
+	/*
+	 * This is nearly always true. The CPU predicts the branch, and continues without waiting for the key to load.
+	 */
 	if (likely(READ_ONCE(set->way[0].key) == key))
 		return ADDR_DEP(&set->way[0], READ_ONCE(set->way[0].key));
 	way = conn_way_in_set(set, key);
@@ -87,8 +103,10 @@ static __always_inline struct conn *conn_find_in_set(struct conn_set *set, __u64
 }
 
 /*
- * Is the entry, which has the flow's key, the flow's? Its client's address says so. Where nobody has
- * written it down there is another one, with another hash, and the key has to do.
+ * Returns whether an entry that has the flow's key really belongs to this IPv6 client, by comparing the stored address.
+ *
+ * In the embryonic table, the address may never have been written (conn_insert_into()). The stored address is then that
+ * of an earlier client, and has a different hash. In that case the key alone has to do.
  */
 static __always_inline bool conn_client_matches(enum conn_table table, const struct address *stored,
 						struct flow *flow)
@@ -97,16 +115,22 @@ static __always_inline bool conn_client_matches(enum conn_table table, const str
 	       (table == TABLE_EMBRYONIC && flow_client_hash6(stored) != (__u32)flow->key);
 }
 
-/* For ADDR_DEP: an address that was compared, all of it. */
+/*
+ * Returns a value that depends on all 128 bits of an address that has just been compared. With ADDR_DEP, it orders a
+ * later read after that comparison.
+ */
 static __always_inline __u64 addr_dep_value(const void *address)
 {
 	const volatile __u64 *half = address;
 
-	asm volatile("" : : : "memory"); /* the comparison comes first */
+	asm volatile("" : : : "memory"); /* compiler barrier: the comparison must come first */
 	return half[0] | half[1];
 }
 
-/* Does the entry still have this key and generation, so that what was read beside it is its own? */
+/*
+ * Returns whether the entry still has this key and generation. If so, the way has not been reused, and the data that
+ * was read in between belongs to this entry.
+ */
 static __always_inline bool conn_recheck(struct conn *conn, __u64 key, __u32 meta)
 {
 	return READ_ONCE(conn->key) == key &&
@@ -115,8 +139,8 @@ static __always_inline bool conn_recheck(struct conn *conn, __u64 key, __u32 met
 }
 
 /*
- * The place of a flow in one set: way + 1; 0: it is not there. Not static, so that it is verified once, and
- * not for each set.
+ * Searches one set for the flow, and compares the full address of an IPv6 client. Returns the way plus 1, or 0 if the
+ * flow is not there. This is a global function, so that the verifier checks it once instead of once for each set.
  */
 __noinline int conn_find_way(struct flow *flow, int table, __u32 set_idx)
 {
@@ -144,15 +168,18 @@ __noinline int conn_find_way(struct flow *flow, int table, __u32 set_idx)
 			    conn_recheck(ADDR_DEP(conn, addr_dep_value(client)), flow->key, meta))
 				return i + 1;
 		}
-		/* Before its own entry can be found. */
+		/*
+		 * Another IPv6 client has the same key. This must be recorded before this client gets an entry, because
+		 * the fast path compares the addresses of TCP clients only while key_collisions is not 0.
+		 */
 		__sync_fetch_and_add(&config.key_collisions, 1);
 	}
 	return 0;
 }
 
 /*
- * The place of a flow in these of its sets: set * WAYS + way + 1; 0: it is not there. IPv4's is not
- * where conn_find_primary4 has looked.
+ * Searches the sets in the bit mask `choices` for the flow. Returns set * WAYS + way + 1, or 0 if the flow is not
+ * there. For IPv4 the two primary sets are skipped, because the caller has searched them with conn_find_primary4().
  */
 __noinline int conn_search_choices(struct flow *flow, int table, __u32 choices)
 {
@@ -169,7 +196,7 @@ __noinline int conn_search_choices(struct flow *flow, int table, __u32 choices)
 		set_idx = conn_set_index(table, flow->hash, i);
 		set = conn_set_at(table, set_idx);
 		if (!set || conn_way_in_set(set, flow->key) >= WAYS)
-			continue; /* nearly always: spares the call */
+			continue; /* the usual case, which saves the call */
 		way = conn_find_way(flow, table, set_idx);
 		if (way)
 			return set_idx * WAYS + way;
@@ -177,7 +204,10 @@ __noinline int conn_search_choices(struct flow *flow, int table, __u32 choices)
 	return 0;
 }
 
-/* The entry wherever it lies; IPv4's only when it is not where conn_find_primary4 looks. */
+/*
+ * Returns the flow's entry in the sets of `choices` and stores its `meta`, or returns NULL. For IPv4 the two primary
+ * sets are skipped, as in conn_search_choices().
+ */
 static __always_inline struct conn *conn_find_in_choices(enum conn_table table, struct flow *flow,
 							 __u32 *meta, __u32 choices)
 {
@@ -197,7 +227,10 @@ static __always_inline struct conn *conn_find_in_choices(enum conn_table table, 
 	return READ_ONCE(ADDR_DEP(conn, *meta)->key) == flow->key ? conn : NULL;
 }
 
-/* IPv4's entry in the part of the table that is in use. */
+/*
+ * Returns the entry with the flow's key in the two primary sets and stores its `meta`, or returns NULL. Only the key is
+ * compared, which identifies an IPv4 client exactly.
+ */
 static __always_inline struct conn *conn_find_primary4(enum conn_table table, struct flow *flow,
 						       __u32 *meta)
 {
@@ -222,7 +255,10 @@ static __always_inline struct conn *conn_find_primary4(enum conn_table table, st
 	return READ_ONCE(ADDR_DEP(conn, *meta)->key) == flow->key ? conn : NULL;
 }
 
-/* The entry of the flow and its meta, or 0. absent: no filter knows it, so that it is where most are. */
+/*
+ * Returns the flow's entry and stores its `meta`, or returns NULL. `absent` means that the Bloom filter does not
+ * contain the flow, so only the primary sets need to be searched.
+ */
 static __always_inline struct conn *conn_find_hinted(enum conn_table table, struct flow *flow,
 						     __u32 *meta, bool absent)
 {
@@ -243,13 +279,18 @@ static __always_inline struct conn *conn_find_hinted(enum conn_table table, stru
 	return conn_find_in_choices(table, flow, meta, choices);
 }
 
-/* The flow's entry, when no filter has been asked before; 0: there is none. */
+/*
+ * Returns the flow's entry and stores its `meta`, or returns NULL. For callers that have not tested the Bloom filter.
+ */
 static __always_inline struct conn *conn_find(enum conn_table table, struct flow *flow, __u32 *meta)
 {
 	return conn_find_hinted(table, flow, meta, false);
 }
 
-/* Another state; nothing happens when somebody else changed the entry meanwhile. */
+/*
+ * Sets the entry's state, and updates its server's counts. Does nothing if the entry has changed since the caller read
+ * `meta`.
+ */
 static __always_inline void conn_set_state(struct conn *conn, __u32 meta, __u32 state)
 {
 	__u32 changed = (meta & ~(STATE_MASK << STATE_SHIFT)) | state << STATE_SHIFT;
@@ -261,7 +302,10 @@ static __always_inline void conn_set_state(struct conn *conn, __u32 meta, __u32 
 		load_change_activity(meta & REAL_MASK, state);
 }
 
-/* Frees the way and says what was in it; 0 when somebody else was faster. Counts stay. */
+/*
+ * Frees the entry's way, but leaves its server's counts unchanged. Returns the entry's last `meta`, or 0 if another CPU
+ * or the daemon has locked, deleted or replaced the entry first.
+ */
 static __always_inline __u32 conn_unlink(struct conn *conn, __u64 key)
 {
 	__u32 meta;
@@ -275,6 +319,7 @@ static __always_inline __u32 conn_unlink(struct conn *conn, __u64 key)
 	return meta;
 }
 
+/* Deletes the entry if it still has this key, and removes it from its server's counts. */
 static __always_inline void conn_delete(struct conn *conn, __u64 key)
 {
 	__u32 meta = conn_unlink(conn, key);

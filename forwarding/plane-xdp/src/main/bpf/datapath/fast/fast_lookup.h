@@ -1,18 +1,23 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * fast_lookup: recognises packets for the fast path, and finds their connection. IPv4 without options or IPv6
- * without extension headers, TCP or UDP, to a server whose next hop is resolved. fast_syn.h has ordinary
- * SYNs, fast_transition.h segments that change their entry, fast_reply.h replies of NAT servers, hooks/fast_path.h what
- * is done with all of them.
+ * fast_lookup: decides whether a packet can take the fast path, and finds its connection entry.
+ *
+ * Most packets belong to established connections, and need little more than one table lookup and new MAC addresses. The
+ * first BPF program of each hook (XDP and tc) handles these packets inline, and tail-calls the slow path, the complete
+ * pipeline, for all others. hooks/fast_path.h contains that control flow, and calls the functions of this file.
+ *
+ * The fast path accepts TCP and UDP, in IPv4 without options or IPv6 without extension headers, to a server whose next
+ * hop is resolved. All headers of such a frame are at fixed offsets. fast_syn.h adds ordinary SYNs, fast_transition.h
+ * adds segments that change their entry's state, and fast_reply.h adds the replies of NAT servers.
  *
  * in:       the frame
- * out:      headers; the entry, its time
+ * out:      the parsed headers; the entry, with its time refreshed
  * maps:     service_table, services, reals, clients6 (read), conns (read, time)
- * verdicts: none; 0: not a fast-path packet: process it from the start in the full program
+ * verdicts: none; 0 or NULL means that the slow path processes the packet from the start
  *
- * The packet is not changed before everything has been checked, so the full program finds it as it came.
- * Rare cases (firewall marks, a service's own timeouts, fragments) cost one comparison
- * each here, which leaves them to the full program.
+ * The packet is not modified until all checks have passed, so the slow path receives it as it arrived. Each rare case,
+ * such as firewall marks, a service's own timeouts or fragments, costs one comparison here and is left to the slow
+ * path.
  */
 #ifndef SLUICE_FAST_LOOKUP_H
 #define SLUICE_FAST_LOOKUP_H
@@ -22,28 +27,35 @@
 #include "../conn/connection.h"
 #include "../packet/rewrite.h"
 
-/* Ethernet, IP and TCP without options. A shorter UDP packet goes to the full program. */
+/*
+ * The minimum frame length for the fast path: Ethernet, IP and TCP headers without options. A shorter UDP packet takes
+ * the slow path.
+ */
 #define FAST_MIN_FRAME4 54
 #define FAST_MIN_FRAME6 74
 
-/* Returned in place of a hook's action: not a fast-path packet, process it in the full program. */
+/* Returned instead of a hook's action if the packet must take the slow path. */
 #define TO_SLOW_PATH -2
-/* Likewise: it is ready for PROGRAM_FNAT_REQUEST, which gives it a local port. */
+/* Returned instead of a hook's action if the packet is ready for PROGRAM_FNAT_REQUEST, which assigns its local port. */
 #define TO_FNAT_REQUEST -3
 
-/* The kind of packet, by its headers. */
+/* The kind of a packet, according to its headers. NOT_FAST packets always take the slow path. */
 enum fast_kind {
 	NOT_FAST = 0,
-	FAST_DATA, /* a data segment, an acknowledgement, or a datagram */
+	FAST_DATA, /* a TCP segment with ACK but no SYN, FIN or RST, or a UDP datagram */
 	FAST_SYN,
-	FAST_FIN_OR_RST, /* a FIN or a reset */
+	FAST_FIN_OR_RST,
 };
 
-/* Type, version and header length: the four bytes before the total length, without TOS. */
+/*
+ * Bytes 12 to 15 of an IPv4 frame without options: EtherType, version and header length. The mask removes the TOS byte.
+ */
 #define PLAIN_IPV4 bpf_htonl(0x08004500)
 #define PLAIN_IPV4_MASK bpf_htonl(0xffffff00)
 
-/* IPv6: type and version, without the traffic class. */
+/*
+ * The same four bytes of an IPv6 frame: EtherType and version. The mask removes the traffic class and the flow label.
+ */
 #define PLAIN_IPV6 bpf_htonl(0x86dd6000)
 #define PLAIN_IPV6_MASK bpf_htonl(0xfffff000)
 
@@ -57,15 +69,18 @@ static __always_inline bool fast_is_plain_ipv6(void *frame)
 	return (load_u32(frame + 12) & PLAIN_IPV6_MASK) == PLAIN_IPV6;
 }
 
-/* Bytes of such an IP header: a constant, as the family is one. */
+/*
+ * Returns the length of an IP header without options or extensions. The family is known at compile time, so this is a
+ * constant.
+ */
 static __always_inline __u32 fast_ip_header_len(struct packet *pkt)
 {
 	return pkt_is_ipv6(pkt) ? sizeof(struct ipv6hdr) : sizeof(struct iphdr);
 }
 
 /*
- * Fills in the headers, which are at fixed places in such a frame. All fields are constants or single loads,
- * and clang drops those that nobody reads.
+ * Fills in `pkt` from headers at fixed offsets. The caller must have checked the frame's length. Every field is a
+ * constant or a single load, and clang removes the fields that the caller does not read.
  */
 static __always_inline void fast_parse(struct packet *pkt, __u32 family, void *data)
 {
@@ -91,7 +106,7 @@ static __always_inline void fast_parse(struct packet *pkt, __u32 family, void *d
 	pkt->keep_port = 0;
 }
 
-/* FIN, SYN, RST and ACK in the byte of TCP's flags. */
+/* The FIN, SYN, RST and ACK bits in the flags byte of a TCP header. */
 #define TCP_STATE_FLAGS 0x17
 
 static __always_inline enum fast_kind fast_classify_tcp(struct packet *pkt)
@@ -100,7 +115,7 @@ static __always_inline enum fast_kind fast_classify_tcp(struct packet *pkt)
 
 	if (unlikely(pkt->ip_bytes < fast_ip_header_len(pkt) + sizeof(struct tcphdr)))
 		return NOT_FAST;
-	/* Like IPVS, leave an impossible header length to the server. */
+	/* An ACK alone. As in IPVS, an invalid TCP header length is left for the server to reject. */
 	if (likely(flags == 0x10))
 		return FAST_DATA;
 	if (!(flags & 0x02))
@@ -108,7 +123,10 @@ static __always_inline enum fast_kind fast_classify_tcp(struct packet *pkt)
 	return flags == 0x02 && ((struct tcphdr *)pkt->l4)->doff >= 5 ? FAST_SYN : NOT_FAST;
 }
 
-/* A datagram without a checksum: NAT adds one, and IPv6 forbids it. */
+/*
+ * Returns whether the packet is a UDP datagram without a checksum. The slow path adds a checksum with NAT, and IPv6
+ * requires one.
+ */
 static __always_inline bool udp_has_no_checksum(struct packet *pkt)
 {
 	return pkt->protocol == IPPROTO_UDP && !((struct udphdr *)pkt->l4)->check;
@@ -122,6 +140,7 @@ static __always_inline bool fast_is_valid_udp(struct packet *pkt)
 	       !(pkt_is_ipv6(pkt) && udp_has_no_checksum(pkt));
 }
 
+/* Returns the packet's kind. Fragments, truncated packets and packets whose TTL ends here are NOT_FAST. */
 static __always_inline enum fast_kind fast_classify(struct packet *pkt)
 {
 	if (unlikely(*pkt_ttl(pkt) <= 1))
@@ -136,7 +155,7 @@ static __always_inline enum fast_kind fast_classify(struct packet *pkt)
 	return fast_is_valid_udp(pkt) ? FAST_DATA : NOT_FAST;
 }
 
-/* A function, as it is rare. */
+/* Flags the entry for connection sync. This is rarely needed, so it is not inlined. */
 __noinline int fast_flag_change(struct conn *conn)
 {
 	if (conn)
@@ -145,9 +164,12 @@ __noinline int fast_flag_change(struct conn *conn)
 }
 
 /*
- * Refreshes an entry whose state this packet does not change; 0: it needs conn_update_state(). The _NEW
- * states are established only after half a second (config.half_second). The time is written eight times a second at
- * most: other processors read the entries beside it.
+ * Refreshes an entry for a data packet that does not change its state. Returns true on success. Returns false if the
+ * entry needs the full checks and conn_update_state(): it is in another state, it may have expired, or it has been in a
+ * …_NEW state for half a second and must be confirmed.
+ *
+ * The time is written at most eight times per second, because other CPUs read the neighboring entries in the same cache
+ * line.
  */
 static __always_inline bool fast_refresh_conn(struct conn *conn, __u32 meta, __u32 now)
 {
@@ -170,7 +192,10 @@ static __always_inline bool fast_refresh_conn(struct conn *conn, __u32 meta, __u
 	       now - last_seen < config.half_second;
 }
 
-/* Source or destination address and port, as they are in a connection's key. */
+/*
+ * Returns the client's part of a flow key: the address (IPv6: its hash) | port << 32. `client` points to the source
+ * address of a request, or to the destination address of a reply.
+ */
 static __always_inline __u64 fast_client_key(struct packet *pkt, void *client, __u16 port)
 {
 	__u32 address = pkt_is_ipv6(pkt) ? flow_client_hash6(client) : *(__u32 *)client;
@@ -178,7 +203,7 @@ static __always_inline __u64 fast_client_key(struct packet *pkt, void *client, _
 	return address | (__u64)port << 32;
 }
 
-/* The flow of a client's packet, for the functions of the stages. */
+/* Builds the complete struct flow of a client's packet, for functions that the fast path shares with the slow path. */
 static __always_inline void fast_flow_init(struct flow *flow, struct packet *pkt, __u32 service_idx,
 					   __u64 endpoint)
 {
@@ -191,7 +216,10 @@ static __always_inline void fast_flow_init(struct flow *flow, struct packet *pkt
 		flow->client = *addr_from_in6(&pkt->ip6->saddr);
 }
 
-/* Can the fast path forward to this server, by this method? Its next hop must be resolved. */
+/*
+ * Returns whether the fast path can forward the packet to this server with this method. The server must need no special
+ * handling, its next hop must be resolved and reachable from this hook, and the packet must fit the MTU.
+ */
 static __always_inline bool fast_can_forward(struct packet *pkt, struct real *real,
 					     struct next_hop *hop, __u32 method)
 {
@@ -204,8 +232,8 @@ static __always_inline bool fast_can_forward(struct packet *pkt, struct real *re
 }
 
 /*
- * The entry of an IPv6 flow in one of its sets. Where two clients have the same hash, only the first is
- * found here; packets of the other go through the full program.
+ * Returns the entry of an IPv6 flow in one set of the main table, or NULL. The client's full address is compared. If
+ * two clients in the set have the same key, only the first is found, and the packets of the other take the slow path.
  */
 static __always_inline struct conn *
 fast_find_conn6_in_set(struct flow *flow, __u32 set_idx, const struct address *client, __u32 *meta)
@@ -231,6 +259,7 @@ fast_find_conn6_in_set(struct flow *flow, __u32 set_idx, const struct address *c
 	return conn_recheck(ADDR_DEP(conn, addr_dep_value(stored)), flow->key, *meta) ? conn : NULL;
 }
 
+/* Returns the entry of an IPv6 flow in its two primary sets, or NULL. */
 static __always_inline struct conn *fast_find_conn6(struct flow *flow, const struct address *client,
 						    __u32 *meta)
 {
@@ -243,8 +272,10 @@ static __always_inline struct conn *fast_find_conn6(struct flow *flow, const str
 }
 
 /*
- * The entry of the client's flow; 0: leave it to the full program. Of an IPv6 client the key has only a
- * hash, so the address is compared, too, for UDP and while two clients have the same key.
+ * Returns the flow's entry in the primary sets of the main table, or NULL to leave the packet to the slow path.
+ *
+ * The key of an IPv6 flow holds only a hash of the client's address. The full address is therefore compared for UDP,
+ * and for TCP while any two clients have the same key (config.key_collisions).
  */
 static __always_inline struct conn *fast_find_conn(struct packet *pkt, struct flow *flow,
 						   void *client, __u32 *meta)
@@ -255,14 +286,17 @@ static __always_inline struct conn *fast_find_conn(struct packet *pkt, struct fl
 		return conn_find_primary4(TABLE_MAIN, flow, meta);
 	if (likely(pkt->protocol == IPPROTO_TCP)) {
 		conn = conn_find_primary4(TABLE_MAIN, flow, meta);
-		/* In this order: a client with the same key sets it before it makes its entry. */
+		/*
+		 * key_collisions must be read after the entry, because a client with the same key raises it before
+		 * creating its own entry.
+		 */
 		if (!conn || !READ_ONCE(ADDR_DEP(&config, *meta)->key_collisions))
 			return conn;
 	}
 	return fast_find_conn6(flow, client, meta);
 }
 
-/* The packet's destination as a service's key. */
+/* Returns the service key for the packet's destination address, port and protocol. */
 static __always_inline __u64 fast_destination_key(struct packet *pkt)
 {
 	return pkt_is_ipv6(pkt)
@@ -271,7 +305,10 @@ static __always_inline __u64 fast_destination_key(struct packet *pkt)
 		       : endpoint_key4(pkt->ip->daddr, pkt->destination_port, pkt->protocol);
 }
 
-/* The service that was found by this key, if it has the packet's whole destination address; else 0. */
+/*
+ * Returns `service_idx` if that service really has the packet's destination address, and otherwise 0. IPv6 needs this
+ * check, because a service key holds only a hash of the address.
+ */
 static __always_inline __u32 fast_confirm_service(struct packet *pkt, __u32 service_idx)
 {
 	struct service *service;
@@ -284,7 +321,7 @@ static __always_inline __u32 fast_confirm_service(struct packet *pkt, __u32 serv
 		       : 0;
 }
 
-/* The entry of a client's packet to this service; 0: leave it to the full program. */
+/* Returns the entry of a client's packet to this service, or NULL to leave the packet to the slow path. */
 static __always_inline struct conn *fast_find_request_conn(struct packet *pkt, __u32 service_idx,
 							   __u64 endpoint, __u32 *meta)
 {

@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * fast_reply: the fast path for replies of a NAT server that belongs to one service: data segments and
- * datagrams of established connections.
+ * fast_reply: the fast path for a NAT server's replies on established connections.
+ *
+ * With NAT, the server's replies pass through the director, which must change their source from the server's address
+ * and port back to the VIP and the service's port. hooks/fast_path.h calls this file at both hooks for a data segment
+ * or datagram whose destination is not a service. The packet's source identifies the server and thereby the service.
+ * Its destination is the client, which identifies the connection entry.
  *
  * in:       the frame's headers
- * out:      the virtual address and port, the route to the client; the entry's time; counts
- * maps:     service_table, nat_table, services, reals, loads, clients6 (read), conns (read, time),
- *           traffic
- * verdicts: none; 0: not a fast-path packet: process it from the start in the full program
+ * out:      the VIP and its port, and the route to the client; the entry's time; counters
+ * maps:     service_table, nat_table, services, reals, loads, clients6 (read), conns (read, time), traffic
+ * verdicts: none; 0 or NULL means that the slow path processes the packet from the start
+ *
+ * Only a server that belongs to exactly one service is handled here, because a reply does not name its service.
+ * nat_reply.h handles the other servers on the slow path, and hooks/fast_fnat.h handles full NAT.
  */
 #ifndef SLUICE_FAST_REPLY_H
 #define SLUICE_FAST_REPLY_H
@@ -15,10 +21,15 @@
 #include "../packet/default_route.h"
 #include "fast_lookup.h"
 
-/* With these a reply may belong to another service than the one found here. */
+/*
+ * The features that disable this fast path, because a reply may then belong to a service other than the one found here.
+ */
 #define NO_FAST_REPLY (NO_FAST_PATH | FEATURE_FTP | FEATURE_ALL_PORTS | FEATURE_SIP)
 
-/* The first NAT server with the packet's source address and port; of an IPv6 address only a hash is compared. */
+/*
+ * Returns the index of the first NAT server with the packet's source address and port, or 0. For IPv6, only a hash of
+ * the address is compared.
+ */
 static __always_inline __u32 fast_find_nat_real(struct packet *pkt)
 {
 	if (pkt_is_ipv6(pkt))
@@ -27,7 +38,10 @@ static __always_inline __u32 fast_find_nat_real(struct packet *pkt)
 	return nat_lookup_real(endpoint_key4(pkt->ip->saddr, pkt->source_port, pkt->protocol));
 }
 
-/* That server, if it is the only one and has the whole address; else 0. */
+/*
+ * Returns the server that fast_find_nat_real() has found, and sets pkt->real_idx. Returns NULL if the server belongs to
+ * several services, is removed, uses full NAT, or has an IPv6 address other than the packet's source.
+ */
 static __always_inline struct real *fast_unshared_nat_real(struct packet *pkt, __u32 real_idx)
 {
 	struct real *real;
@@ -45,8 +59,11 @@ static __always_inline struct real *fast_unshared_nat_real(struct packet *pkt, _
 }
 
 /*
- * The route to the client. The caller has filled in ctx, segment, ingress and the headers, and has found no
- * service at the packet's destination.
+ * Finds and refreshes the reply's connection, stores the VIP and its port in `pkt`, and counts the packet. Returns the
+ * route to the client, or NULL to leave the packet to the slow path. The frame itself is not modified.
+ *
+ * The caller has set ctx, gso_size, ingress and the headers in `pkt`, and has found no service at the packet's
+ * destination.
  */
 static __always_inline struct route *fast_prepare_nat_reply(struct packet *pkt, __u32 real_idx)
 {

@@ -1,21 +1,32 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * fast_syn: the fast path for a SYN to a service without limits on new connections.
+ * fast_syn: opens a connection for an ordinary SYN on the fast path.
  *
- * in:       the frame's headers, the service at its destination
- * out:      its server; a half-open entry, except in a SYN flood; counts
+ * hooks/fast_path.h calls fast_open_conn() at both hooks when a SYN matches a service. Normally the function calls
+ * conn_open(), as the slow path does, which picks a real server and creates a half-open entry. This saves the tail call
+ * and the general parser. SYNs to a service that needs more, such as a rate limit, the SYN proxy or the connection log,
+ * are left to the slow path.
+ *
+ * In a SYN flood, a service with a deterministic scheduler, such as mh, forwards SYNs without creating entries. The
+ * scheduler picks the same server again when a real client's ACK arrives, and that ACK creates the entry (flood.h).
+ *
+ * in:       the frame's headers, and the service at its destination
+ * out:      the real server; a half-open entry, except in a SYN flood; counters
  * maps:     service_table, services, reals (read); those of connection
- * verdicts: none; 0: not a fast-path packet: process it from the start in the full program
+ * verdicts: none; 0 means that the slow path processes the packet from the start
  */
 #ifndef SLUICE_FAST_SYN_H
 #define SLUICE_FAST_SYN_H
 
 #include "fast_lookup.h"
 
-/* Added to a server's number: there is no entry, and the packet is counted by itself. */
+/* A flag in a real server's index: the SYN is forwarded without an entry, and is counted as VERDICT_HASHED. */
 #define REAL_IDX_STATELESS (1U << STATE_SHIFT)
 
-/* Counts a packet to this server. conn: its entry; without one, meta may have REAL_IDX_STATELESS. */
+/*
+ * Counts a request to a server, and returns false if that fails. `conn` is the packet's entry, or NULL for a SYN. For a
+ * SYN, `meta` is the result of fast_open_conn(), which may include REAL_IDX_STATELESS.
+ */
 static __always_inline bool fast_count_request(struct conn *conn, __u32 meta, __u64 real_idx,
 					       __u64 bytes)
 {
@@ -27,7 +38,11 @@ static __always_inline bool fast_count_request(struct conn *conn, __u32 meta, __
 	return true;
 }
 
-/* In a SYN flood: the server that the scheduler names for this client, with REAL_IDX_STATELESS; 0: make an entry. */
+/*
+ * Picks a server without creating an entry, if this CPU sees a SYN flood. Returns the server's index with
+ * REAL_IDX_STATELESS. Returns 0 if the SYN needs the normal handling: there is no flood, the scheduler is not
+ * deterministic, the flow may already have an entry, the client is not allowed, or no server is available.
+ */
 static __always_inline __u32 fast_schedule_stateless(struct service *service, struct flow *flow,
 						     __u64 destination)
 {
@@ -53,9 +68,12 @@ static __always_inline __u32 fast_schedule_stateless(struct service *service, st
 }
 
 /*
- * Opens a connection. The server's number; 0: leave it to the full program, which repeats all checks. So
- * nothing is called here that counts its calls. In a flood each SYN comes here, so only the fields that are
- * read are written: conn_request_init() would take a tenth longer.
+ * Opens a connection for a SYN. Returns the real server's index, possibly with REAL_IDX_STATELESS, or 0 to leave the
+ * SYN to the slow path.
+ *
+ * The slow path repeats all checks. This function therefore must not run a check that counts its calls, such as a rate
+ * limit, because the SYN would be counted twice. Every SYN of a flood comes here, so only those fields of the request
+ * are initialized that will be read. conn_request_init() would take 10% longer.
  */
 static __always_inline __u32 fast_open_conn(struct packet *pkt, __u32 service_idx, __u64 endpoint,
 					    bool is_fnat)

@@ -1,15 +1,21 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * fast_tcp_adjust: the fast path for connections of full NAT whose two ends count differently, because of a PROXY
- * header or a reused port.
+ * fast_tcp_adjust: shifts TCP sequence numbers and timestamps on the fast path of full NAT.
+ *
+ * The client and the server of a full-NAT connection may use different numbers for the same byte. For example, an
+ * inserted PROXY header of 28 bytes makes the client's sequence numbers 28 higher for the server. A reused local port
+ * also shifts the numbers, to start above those of the previous connection. The offsets are stored in the connection's
+ * struct local_port, and every segment needs them applied. hooks/fast_fnat.h calls this file at both hooks, for
+ * requests and replies.
  *
  * in:       a data segment of an established connection; its local port
- * out:      the segment with the other end's numbers; the change of its sum
+ * out:      the segment with the receiver's numbers; the checksum difference
  * maps:     local_ports, sources (read)
  * verdicts: none
  *
- * It does what fnat_adjust_request_tcp() and fnat_adjust_reply_tcp() do where nothing has to be noted or guarded. SACK blocks
- * and other options are left to those.
+ * This is the simple case of fnat_adjust_request_tcp() and fnat_adjust_reply_tcp(), in which no state changes and
+ * nothing has to be filtered. Segments with SACK blocks, or with any option other than timestamps, are left to those
+ * functions on the slow path.
  */
 #ifndef SLUICE_FAST_TCP_ADJUST_H
 #define SLUICE_FAST_TCP_ADJUST_H
@@ -17,7 +23,11 @@
 #include "fast_lookup.h"
 #include "../fnat/fnat.h"
 
-/* Is the connection past its handshake and header, not closing, and the segment a plain one? */
+/*
+ * Returns whether the fast path can adjust this segment. The connection must be open and not closing, must have
+ * delivered the client's address, and must not use the SYN proxy. The segment must have no options other than
+ * timestamps.
+ */
 static __always_inline bool fast_can_adjust_tcp(struct packet *pkt, struct local_port *lport)
 {
 	void *end = (void *)(long)((CTX_TYPE *)pkt->ctx)->data_end;
@@ -32,7 +42,11 @@ static __always_inline bool fast_can_adjust_tcp(struct packet *pkt, struct local
 	       (tcp->doff == 5 || pkt->l4 + 32 <= end);
 }
 
-/* A request also must not look like the server's cookie (server_cookie.h). With TOA, lport_try_enter_fast_path() has to see one. */
+/*
+ * Returns whether a request passes two further conditions. With a PROXY header, the request must not match the server's
+ * SYN cookie (server_cookie.h). A TOA connection without offsets must send one request through the slow path, so that
+ * lport_try_enter_fast_path() clears its LPORT_SLOW_PATH.
+ */
 static __always_inline bool fast_can_adjust_request(struct packet *pkt, struct local_port *lport)
 {
 	struct tcphdr *tcp = pkt->l4;
@@ -44,6 +58,7 @@ static __always_inline bool fast_can_adjust_request(struct packet *pkt, struct l
 	return delivery_method(lport) != CLIENT_ADDR_TOA || lport_has_deltas(lport);
 }
 
+/* Adds `delta` to a 32-bit field in network byte order. Returns the unfolded checksum difference. */
 static __always_inline __u64 fast_adjust_word(__u32 *field, __u32 delta)
 {
 	__u32 before = *field;
@@ -52,7 +67,10 @@ static __always_inline __u64 fast_adjust_word(__u32 *field, __u32 delta)
 	return (__u64)(__u32)~before + *field;
 }
 
-/* What the sum over the header changes by. */
+/*
+ * Shifts the sequence number, the acknowledgment number, and a request's timestamp or a reply's timestamp echo. Returns
+ * the checksum difference.
+ */
 static __always_inline __u32 fast_adjust_tcp(struct packet *pkt, struct local_port *lport,
 					     bool to_server)
 {

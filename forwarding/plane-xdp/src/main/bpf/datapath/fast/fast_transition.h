@@ -1,21 +1,28 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * fast_transition: the fast path for a client's segments that change their entry: the first ACK, a FIN or reset, and what
- * follows them.
+ * fast_transition: finds the entry on the fast path for a client's segment that changes the connection's state.
+ *
+ * These segments are the first ACK, a FIN, a reset, and the segments that follow a FIN or reset. In a short connection
+ * they are a large share of all packets, so it pays to keep them out of the slow path. fast_transition() in
+ * hooks/fast_path.h uses this file at both hooks, for services without full NAT.
  *
  * in:       the frame's headers
  * out:      the entry, and its flow in conn_request_scratch()
  * maps:     service_table, services, conns, embryos, presence (read)
- * verdicts: none; 0: not a fast-path packet: process it from the start in the full program
+ * verdicts: none; 0 or NULL means that the slow path processes the packet from the start
  *
- * Only the search is the fast path's own. The entry is changed by conn_update_on_request() and conn_promote(), as in the stages.
+ * Only the lookup and its prefetches are specific to the fast path. The entry is changed by conn_update_on_request()
+ * and conn_promote(), exactly as on the slow path.
  */
 #ifndef SLUICE_FAST_TRANSITION_H
 #define SLUICE_FAST_TRANSITION_H
 
 #include "fast_lookup.h"
 
-/* Fills in the fields that conn_update_on_request() and conn_promote() read. The segment has no SYN. */
+/*
+ * Initializes only those fields of the request that conn_update_on_request() and conn_promote() read. The segment must
+ * not be a SYN.
+ */
 static __always_inline void fast_conn_request_init(struct conn_request *req, struct packet *pkt,
 						   __u32 service_idx, __u64 endpoint)
 {
@@ -27,7 +34,10 @@ static __always_inline void fast_conn_request_init(struct conn_request *req, str
 	req->call_id_hash = 0;
 }
 
-/* Reads the word that mostly has the entry's flag for sync, so that its cache miss overlaps with the entry's. */
+/*
+ * Prefetches the word that usually holds the entry's change flag for connection sync, so that its cache miss overlaps
+ * with that of the entry.
+ */
 static __always_inline void fast_prefetch_change_flag(struct flow *flow)
 {
 	struct way_flags *flags =
@@ -38,15 +48,19 @@ static __always_inline void fast_prefetch_change_flag(struct flow *flow)
 }
 
 /*
- * A segment without an entry in the main table is mostly a first ACK: reads all that conn_promote() will need. The caller
- * does so right after its search, while the processor still waits for the second set.
+ * Prefetches everything that conn_promote() will need, because a segment without an entry in the main table is usually
+ * a first ACK. The caller does this right after its failed lookup, while the CPU is still waiting for the second set.
  */
 static __always_inline void fast_prefetch_for_promotion(void *data, __u32 family)
 {
 	struct packet pkt;
 	struct flow flow;
 
-	OPTIMIZER_HIDE_VAR(data); /* else clang keeps the hash for this in a register that other packets need */
+	/*
+	 * Without this barrier, clang would keep the caller's hash for this function, in a register that other packets
+	 * need.
+	 */
+	OPTIMIZER_HIDE_VAR(data);
 	fast_parse(&pkt, family, data);
 	if (pkt.protocol != IPPROTO_TCP)
 		return;
@@ -59,7 +73,10 @@ static __always_inline void fast_prefetch_for_promotion(void *data, __u32 family
 	conn_prefetch_lock(&flow);
 }
 
-/* The last ACK with direct routing follows the FIN at once, and changes only the time; 0: it is another packet. */
+/*
+ * Handles the last ACK of a connection with direct routing, which follows the FIN at once and changes only the entry's
+ * time. Returns true if the entry is in FIN_WAIT and has had a packet within half a second, and otherwise false.
+ */
 static __always_inline bool fast_refresh_closing_conn(struct conn *conn, __u32 meta, __u32 now)
 {
 	if (conn_state(meta) != ST_FIN_WAIT ||
@@ -70,8 +87,11 @@ static __always_inline bool fast_refresh_closing_conn(struct conn *conn, __u32 m
 }
 
 /*
- * The entry that conn_lookup_and_update() would find, and its table; 0: there is none, or it may lie in a rare place. A key alone
- * must not change an entry, so an IPv6 client's address is always compared.
+ * Returns the entry that conn_lookup_and_update() would find, and stores its table and `meta`. Returns NULL if there is
+ * no entry, or if the entry may be outside the primary sets.
+ *
+ * A packet must not change the entry of another client that merely has the same key, so the address of an IPv6 client
+ * is always compared.
  */
 static __always_inline struct conn *fast_find_transition_conn(struct packet *pkt, struct flow *flow,
 							      enum conn_table *table, __u32 *meta)

@@ -1,21 +1,33 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * conn_lport: the local port that a connection has with full NAT.
+ * conn_lport: stores the local address and port of each full-NAT connection, for the lookup from a client's packet.
  *
- * in:       a flow whose entry lies in one of the connection tables
- * out:      its port, at the same place of another table
+ * With full NAT, a connection reaches its server from a local address and port of the director. A connection entry has
+ * no space for these. They are kept in a parallel table, at the same set and way as the entry: `given_ports` for the
+ * main table, and `given_embryos` for the embryonic table. Every full-NAT request reads this struct conn_lport, on the
+ * fast and the slow path, and lport_assign.h writes it. Replies use the reverse mapping in `local_ports`
+ * (lport_lookup.h).
+ *
+ * in:       a flow that has an entry in one of the connection tables
+ * out:      the flow's local port, from the same position in the parallel table
  * maps:     given_ports, given_embryos (read, write); those of table
  * verdicts: none
  *
- * Another connection may have been at this place before, so the port says whose it is. Who moves an entry takes its
- * port along while the key is locked; until then the fast path leaves the packet to programs that wait for the lock.
+ * The value is not cleared when its entry is deleted, so it may belong to an earlier connection in the same way. Each
+ * value therefore has an owner tag, and is valid only if that tag matches the current entry.
+ *
+ * Code that moves an entry also moves its port, under the flow's lock (conn_lport_move()). In between, the fast path
+ * finds no matching tag, and leaves the packet to the slow path, which waits for the lock.
  */
 #ifndef SLUICE_CONN_LPORT_H
 #define SLUICE_CONN_LPORT_H
 
 #include "../conn/table.h"
 
-/* Is it a NAT server behind a SYN proxy? Its ports are in no packet: synproxy_nat.h. */
+/*
+ * Returns whether the server uses plain NAT behind a SYN proxy. Its connections get local ports only to store their
+ * sequence offsets, and those ports appear in no packet (synproxy_nat.h).
+ */
 static __always_inline bool real_is_synproxy_nat(__u32 real_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
@@ -25,7 +37,7 @@ static __always_inline bool real_is_synproxy_nat(__u32 real_idx)
 	return source && READ_ONCE(source->addr_method) == CLIENT_ADDR_AS_SOURCE;
 }
 
-/* Does the server see an address of ours? */
+/* Returns whether the server really uses full NAT, so that it sees a local address instead of the client's address. */
 static __always_inline bool real_is_fnat(__u32 real_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
@@ -33,6 +45,7 @@ static __always_inline bool real_is_fnat(__u32 real_idx)
 	return real && real->flags & REAL_FNAT && !real_is_synproxy_nat(real_idx);
 }
 
+/* Returns the tag that ties a port to one connection entry: the entry's generation and 25 bits of the flow's hash. */
 static __always_inline __u32 conn_lport_owner_tag(__u64 hash, __u32 meta)
 {
 	return (meta & GENERATION_MASK) | (hash >> 8 & ~GENERATION_MASK);
@@ -47,7 +60,10 @@ static __always_inline struct conn_lport *conn_lport_at(enum conn_table table, _
 	return set ? &set->way[way & (WAYS - 1)] : NULL;
 }
 
-/* Reads where a half-open connection's port mostly is, so that the memory sends it together with the entry. */
+/*
+ * Prefetches the usual position of a half-open connection's port, so that its cache miss overlaps with that of the
+ * entry.
+ */
 static __always_inline void conn_lport_prefetch_embryo(__u64 hash)
 {
 	struct conn_lport *conn_lport =
@@ -57,7 +73,7 @@ static __always_inline void conn_lport_prefetch_embryo(__u64 hash)
 		(void)READ_ONCE(conn_lport->owner_tag);
 }
 
-/* All of it at once, so that nobody sees half of a change. */
+/* Reads all fields with one 64-bit load, so that the result is never half of a concurrent update. */
 static __always_inline struct conn_lport conn_lport_read(const struct conn_lport *conn_lport)
 {
 	__u64 whole = READ_ONCE(*(const __u64 *)conn_lport);
@@ -67,7 +83,7 @@ static __always_inline struct conn_lport conn_lport_read(const struct conn_lport
 				    .owner_tag = whole >> 32 };
 }
 
-/* owner 0: nobody has it. */
+/* Writes all fields with one 64-bit store. An `owner_tag` of 0 means that the entry has no port. */
 static __always_inline void conn_lport_write(struct conn_lport *conn_lport, __u16 port,
 					     __u16 addr_flags, __u32 owner_tag)
 {
@@ -76,7 +92,7 @@ static __always_inline void conn_lport_write(struct conn_lport *conn_lport, __u1
 	WRITE_ONCE(*whole, port | (__u64)addr_flags << 16 | (__u64)owner_tag << 32);
 }
 
-/* Where the flow's entry lies: set * WAYS + way + 1; 0: it has none. */
+/* Returns the position of the flow's entry as set * WAYS + way + 1, or 0 if the table has no such entry. */
 __noinline int conn_find_slot(struct flow *flow, int table)
 {
 	__u32 choices;
@@ -97,7 +113,7 @@ __noinline int conn_find_slot(struct flow *flow, int table)
 		set_idx = conn_set_index(table, flow->hash, i);
 		set = conn_set_at(table, set_idx);
 		if (!set || conn_way_in_set(set, flow->key) >= WAYS)
-			continue; /* spares the call */
+			continue; /* saves the call */
 		way = conn_find_way(flow, table, set_idx);
 		if (way)
 			return set_idx * WAYS + way;
@@ -113,8 +129,9 @@ static __always_inline __u32 conn_meta_at(enum conn_table table, __u32 slot)
 }
 
 /*
- * The flow's entry has been copied to the main table: its port comes along. from_slot: the place that it leaves there, as
- * conn_find_slot() says; 0: it was half open.
+ * Copies the flow's port to the position of its new entry, after the entry has been copied into the main table. The
+ * caller holds the flow's lock. `from_slot` is the old position in the main table, in the format of conn_find_slot(),
+ * or 0 if the entry comes from the embryonic table. Returns 1 if a port was copied.
  */
 __noinline int conn_lport_move(struct flow *flow, __u32 from_slot)
 {
@@ -130,7 +147,7 @@ __noinline int conn_lport_move(struct flow *flow, __u32 from_slot)
 		return 0;
 	old_lport = conn_lport_read(conn_lport);
 	if (old_lport.owner_tag != conn_lport_owner_tag(flow->hash, meta)) {
-		conn_lport_write(to, 0, 0, 0); /* the same client may have been here before */
+		conn_lport_write(to, 0, 0, 0); /* the same client may have left an old port at this position */
 		return 0;
 	}
 	conn_lport_write(to, old_lport.port, old_lport.addr_flags,

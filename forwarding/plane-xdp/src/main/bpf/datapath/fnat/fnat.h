@@ -1,15 +1,33 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * fnat: requests get a source of ours, replies their client back.
+ * fnat: the slow path of full NAT, which rewrites both the source and the destination of a packet.
  *
- * in:       a request that NAT has made ready for its server; a packet that is for nobody else here
- * out:      the packet from a local address and port; or to the client, as a reply of NAT
+ * With full NAT, the server sees a local address of the director instead of the client, so its replies return to the
+ * director without any special routing:
+ *
+ *   request  client:port -> VIP:port            becomes  local address:port -> server:port
+ *   reply    server:port -> local address:port  becomes  VIP:port -> client:port
+ *
+ * This file has the logic that both hooks share. hooks/xdp_fnat.h and hooks/tc_fnat.h build two tail-called programs
+ * from it, so packets of other forwarding methods pay nothing for full NAT. Most data packets of established
+ * connections take hooks/fast_fnat.h instead.
+ *
+ * in:       a request whose destination NAT has already rewritten; or a packet that matches no service
+ * out:      the request from a local address and port; or the reply to the client, to be finished like a NAT reply
  * maps:     outgoings; those of lport_assign and nat_reply
- * verdicts: no_port, no_service (no reply of ours), no_connection, unsolicited, contended, awaited
+ * verdicts: no_port, no_service (not a full-NAT reply), no_connection, unsolicited, contended, awaited
  *
- * To the stages before, full NAT is NAT. What they send goes through PROGRAM_FNAT_REQUEST at last, which changes its
- * source; what nobody wants comes to PROGRAM_FNAT_REPLY, which looks whose port it is for. So packets of others pay
- * nothing for it.
+ * Requests. The pipeline treats full NAT as plain NAT, and rewrites the destination. fnat_prepare_or_finish() saves
+ * what is known about the packet in a struct fnat_request. PROGRAM_FNAT_REQUEST then finds or assigns the local port
+ * (fnat_select_source()), shifts the TCP numbers (fnat_adjust_request_tcp()), and rewrites the source
+ * (fnat_rewrite_source()).
+ *
+ * Replies. A packet that matches no service goes to PROGRAM_FNAT_REPLY. That program looks up the local port
+ * (fnat_find_reply_lport()) and its connection (fnat_find_reply_conn()), shifts the TCP numbers back
+ * (fnat_adjust_reply_tcp()), and restores the client and the VIP.
+ *
+ * The TCP numbers of the two sides differ if a PROXY header is inserted, a local port is reused, or the SYN proxy has
+ * made the handshake. See docs/development/full-nat.md.
  */
 #ifndef SLUICE_FNAT_H
 #define SLUICE_FNAT_H
@@ -27,9 +45,12 @@
 #include "../packet/trace.h"
 
 /*
- * The SYN proxy takes a server's SYN-ACK for a repetition until a side has ended the connection. That end may never
- * have passed here, as in a takeover. So if the packet of parsed_headers_scratch() accepts another SYN than the original one, that
- * SYN counts as the client's reset.
+ * Detects that a connection behind the SYN proxy has ended without this director seeing the FIN or reset, as in a
+ * takeover. Always returns 0.
+ *
+ * Until one side has closed, the SYN proxy treats every SYN-ACK from the server as a retransmission. If the SYN-ACK in
+ * parsed_headers_scratch() accepts a SYN other than the original one, the client has reconnected, and that SYN is
+ * recorded as the client's reset.
  */
 __noinline int synproxy_detect_missed_close(CTX_TYPE *ctx, struct local_port *lport)
 {
@@ -42,13 +63,19 @@ __noinline int synproxy_detect_missed_close(CTX_TYPE *ctx, struct local_port *lp
 	    server_cookie_is_stale_synack(ctx, lport))
 		return 0;
 	tcp = tcp_header_at(ctx, hdrs->l4);
-	/* The end lies below the new SYN, so that no acknowledgement of the new connection matches it. */
+	/*
+	 * The old stream's end is set just below the new SYN, so that no acknowledgment of the new connection matches
+	 * it.
+	 */
 	if (tcp && tcp->ack && bpf_ntohl(tcp->ack_seq) != proxy->original_first_seq)
 		lport_on_client_close(lport, bpf_ntohl(tcp->ack_seq) - 3, clock_now());
 	return 0;
 }
 
-/* Is the server's packet its answer to a SYN of the SYN proxy, and no refusal? */
+/*
+ * Returns whether the server's packet responds to the SYN proxy's SYN and is not a refusal: a SYN-ACK, or an ACK while
+ * the proxy is still waiting. Such a packet goes to PROGRAM_SYNPROXY_SYNACK.
+ */
 static __always_inline bool synproxy_is_server_response(struct local_port *lport, __u32 event)
 {
 	struct synproxy_port *proxy =
@@ -58,7 +85,10 @@ static __always_inline bool synproxy_is_server_response(struct local_port *lport
 	       (event == EV_SYN || synproxy_get_state(proxy) != SYNPROXY_OPEN);
 }
 
-/* Notes what the server's packet, that of parsed_headers_scratch(), says of the connection's end. */
+/*
+ * Records a FIN or reset in the server's packet, the one in parsed_headers_scratch(). A SYN-ACK after a close means
+ * that the client has reconnected, and resets the old connection's offsets (synproxy_reopen()). Always returns 0.
+ */
 __noinline int fnat_track_server_close(struct local_port *lport)
 {
 	struct parsed_headers *hdrs = parsed_headers_scratch();
@@ -73,8 +103,11 @@ __noinline int fnat_track_server_close(struct local_port *lport)
 }
 
 /*
- * Writes down where the packet goes, for the program that changes its source. 0: its server has no full NAT. Numbers
- * only: the stack of the stages has no room for more.
+ * Saves the packet's flow, offsets and next hop in fnat_request_scratch() for PROGRAM_FNAT_REQUEST. Returns 1, or 0 if
+ * the packet needs no local port.
+ *
+ * The function takes only scalars, and reads the rest from scratch memory, because the slow path has no stack space for
+ * more.
  */
 __noinline int fnat_prepare_request(__u32 real_idx, __u32 verdict, __u32 frag_mtu)
 {
@@ -106,7 +139,10 @@ __noinline int fnat_prepare_request(__u32 real_idx, __u32 verdict, __u32 frag_mt
 	return 1;
 }
 
-/* Counts and traces a packet that is sent on, unless full NAT has yet to decide about it: fnat_finish_request(). */
+/*
+ * Counts and traces a packet that the slow path is about to forward. A full-NAT request is only prepared instead,
+ * because it may still be dropped, and fnat_finish_request() counts it later.
+ */
 __noinline int fnat_prepare_or_finish(__u32 real_idx, __u32 verdict, __u32 frag_mtu)
 {
 	struct fnat_request *fnat = config.features & FEATURE_FNAT ? fnat_request_scratch() : NULL;
@@ -119,7 +155,7 @@ __noinline int fnat_prepare_or_finish(__u32 real_idx, __u32 verdict, __u32 frag_
 	return 0;
 }
 
-/* Is PROGRAM_FNAT_REQUEST next? */
+/* Returns whether the packet has been prepared for PROGRAM_FNAT_REQUEST, and clears that flag for the next packet. */
 __noinline int fnat_consume_prepared(void)
 {
 	struct fnat_request *fnat = fnat_request_scratch();
@@ -130,7 +166,7 @@ __noinline int fnat_consume_prepared(void)
 	return 1;
 }
 
-/* Sets the pointers to headers whose places are known; 0: the packet has become shorter. */
+/* Sets the packet's header pointers from known offsets. Returns false if the packet is too short for these headers. */
 static __always_inline bool pkt_set_pointers(struct packet *pkt, __u32 l3, __u32 l4)
 {
 	pkt->eth = pkt->data;
@@ -143,7 +179,10 @@ static __always_inline bool pkt_set_pointers(struct packet *pkt, __u32 l3, __u32
 	       pkt->l4 + sizeof(struct udphdr) <= pkt->data_end;
 }
 
-/* The same packet again, whose pointers a helper has voided; 0: it has become shorter. */
+/*
+ * Reloads the packet's pointers after a BPF helper has invalidated them. Returns false if the packet has become too
+ * short.
+ */
 static __always_inline bool pkt_reload_pointers(struct packet *pkt)
 {
 	struct parsed_headers *hdrs = parsed_headers_scratch();
@@ -151,7 +190,7 @@ static __always_inline bool pkt_reload_pointers(struct packet *pkt)
 
 	pkt->data = (void *)(long)ctx->data;
 	pkt->data_end = (void *)(long)ctx->data_end;
-	OPTIMIZER_HIDE_VAR(pkt->data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(pkt->data); /* otherwise clang spills only 32 bits of the pointer to the stack */
 	OPTIMIZER_HIDE_VAR(pkt->data_end);
 	return hdrs && pkt_set_pointers(pkt, hdrs->l3, hdrs->l4);
 }
@@ -163,7 +202,7 @@ static __always_inline __u32 pkt_l4_offset(void)
 	return hdrs ? hdrs->l4 : 0;
 }
 
-/* Is the server of the packet's family? */
+/* Returns whether the server has the packet's address family, so that no translation (xlat.h) is needed. */
 static __always_inline bool fnat_is_same_family(struct fnat_request *fnat, __u32 family)
 {
 	__u32 real_idx = fnat->real_idx;
@@ -172,7 +211,7 @@ static __always_inline bool fnat_is_same_family(struct fnat_request *fnat, __u32
 	return !real || real->family == family;
 }
 
-/* The clients' family. */
+/* Returns the service's address family, which is also that of its clients. */
 static __always_inline __u32 svc_family(__u32 service_idx)
 {
 	struct service *service = TABLE_AT(services, service_idx);
@@ -180,7 +219,10 @@ static __always_inline __u32 svc_family(__u32 service_idx)
 	return service ? service->family : 0;
 }
 
-/* The port that the stages have sent the packet to. */
+/*
+ * Returns the packet's destination port, which NAT has already set to the server's port, or 0 if the packet is
+ * truncated.
+ */
 static __always_inline __u16 fnat_read_server_port(CTX_TYPE *ctx, __u32 l4)
 {
 	__u16 *ports = (void *)(long)ctx->data + (l4 & 0x1ff);
@@ -188,7 +230,7 @@ static __always_inline __u16 fnat_read_server_port(CTX_TYPE *ctx, __u32 l4)
 	return (void *)(ports + 2) <= (void *)(long)ctx->data_end ? ports[1] : 0;
 }
 
-/* The packet again, in another program; 0: it has become shorter. */
+/* Rebuilds `pkt` from the saved request after a tail call. Returns false if the packet has become too short. */
 static __always_inline bool fnat_restore_packet(struct packet *pkt, struct fnat_request *fnat)
 {
 	pkt->header_len = fnat->header_len;
@@ -197,7 +239,10 @@ static __always_inline bool fnat_restore_packet(struct packet *pkt, struct fnat_
 	return pkt_set_pointers(pkt, fnat->l3, fnat->l4);
 }
 
-/* Linux begins the options of a SYN with MSS, SACK and timestamps. Reading these is faster than walking them. */
+/*
+ * Reads the sequence number and the timestamp of a SYN whose options start as Linux sends them: MSS, SACK permitted,
+ * timestamps. Fixed offsets are faster than a loop over the options. Returns false if the SYN has another layout.
+ */
 static __always_inline bool fnat_read_common_syn(CTX_TYPE *ctx, struct fnat_request *fnat)
 {
 	struct tcphdr *tcp = tcp_header_at(ctx, fnat->l4);
@@ -212,7 +257,10 @@ static __always_inline bool fnat_read_common_syn(CTX_TYPE *ctx, struct fnat_requ
 	return true;
 }
 
-/* Reads the numbers of a SYN, by which its port may go on, and of a reset. */
+/*
+ * Sets fnat->seq and fnat->tsval for a SYN or a reset, and to 0 for other packets. A reused local port needs the SYN's
+ * values to continue above the previous connection's numbers (lport_continue_sequence()).
+ */
 static __always_inline void fnat_read_seq_and_tsval(CTX_TYPE *ctx, struct fnat_request *fnat)
 {
 	struct synproxy_auth *auth = synproxy_auth_scratch();
@@ -225,7 +273,7 @@ static __always_inline void fnat_read_seq_and_tsval(CTX_TYPE *ctx, struct fnat_r
 		return;
 	verified = synproxy_is_verified(&fnat->flow);
 	if (verified)
-		fnat->event = EV_SYN; /* to its server */
+		fnat->event = EV_SYN; /* the ACK with a valid cookie becomes the SYN to the server */
 	if (fnat->event != EV_SYN && fnat->event != EV_RST)
 		return;
 	adj = !verified && fnat_read_common_syn(ctx, fnat) ? NULL : tcp_read_header(ctx, fnat->l4);
@@ -235,7 +283,10 @@ static __always_inline void fnat_read_seq_and_tsval(CTX_TYPE *ctx, struct fnat_r
 	fnat->tsval = adj->tsval;
 }
 
-/* Makes the numbers those that the server counts by. What the checksum changes by; 0: nothing. */
+/*
+ * Translates a request's sequence numbers, timestamps and window to those that the server expects, and records the
+ * client's FIN or reset in the local port. Returns the checksum difference, or 0 if nothing has changed.
+ */
 static __always_inline __u32 fnat_adjust_request_tcp(CTX_TYPE *ctx, struct fnat_request *fnat)
 {
 	struct tcp_adjust *adj = tcp_adjust_scratch();
@@ -266,7 +317,12 @@ static __always_inline __u32 fnat_adjust_request_tcp(CTX_TYPE *ctx, struct fnat_
 	return adj->csum_diff;
 }
 
-/* Makes the numbers those that the client counts by, or again those of the server; likewise. */
+/*
+ * Translates a reply's sequence numbers, timestamps and window to those that the client expects, and updates the
+ * delivery of the client's address. Returns the checksum difference, or 0 if nothing has changed.
+ *
+ * With `undo`, restores the server's numbers instead, so that an ICMP error can quote the reply as the server sent it.
+ */
 static __always_inline __u32 fnat_adjust_reply_tcp(CTX_TYPE *ctx, struct local_port *lport,
 						   bool undo)
 {
@@ -302,7 +358,10 @@ static __always_inline __u32 fnat_adjust_reply_tcp(CTX_TYPE *ctx, struct local_p
 	return adj->csum_diff;
 }
 
-/* Has the server still to answer the SYN that is sent in place of the client's? */
+/*
+ * Returns whether the SYN proxy is still waiting for the server's SYN-ACK. Until then, each of the client's segments
+ * except a reset is turned into the proxy's SYN.
+ */
 static __always_inline bool synproxy_is_connecting(struct fnat_request *fnat)
 {
 	struct synproxy_port *proxy = fnat->addr_flags & LPORT_SYNPROXY
@@ -313,8 +372,12 @@ static __always_inline bool synproxy_is_connecting(struct fnat_request *fnat)
 }
 
 /*
- * The address that the packet leaves with; 0: there is none, also for ESP and AH, whose answers nobody could tell
- * apart. Key exchange notices the other address, and puts them into UDP (RFC 7296, 2.23).
+ * Finds or assigns the request's local port, and updates the port's state. Returns the new source address, and sets
+ * fnat->port to the new source port. Returns NULL if there is none, and fnat->drop_verdict then has the reason. NAT
+ * behind a SYN proxy keeps the client's address and port.
+ *
+ * ESP and AH get no source address, because they have no ports by which the replies could be matched. The IPsec key
+ * exchange detects the changed address, and encapsulates these packets in UDP (RFC 7296, 2.23).
  */
 static __always_inline struct address *fnat_select_source(CTX_TYPE *ctx, struct fnat_request *fnat)
 {
@@ -340,7 +403,10 @@ static __always_inline struct address *fnat_select_source(CTX_TYPE *ctx, struct 
 	return &lport->client;
 }
 
-/* Counts and traces a request, once: the stages leave that to the programs of full NAT, which may still drop it. */
+/*
+ * Counts and traces a full-NAT request with its final verdict. Must be called exactly once per request. The pipeline
+ * leaves this to the full-NAT programs, because they may still drop the packet.
+ */
 __noinline int fnat_finish_request(struct fnat_request *fnat, __u32 verdict)
 {
 	if (!fnat)
@@ -353,7 +419,10 @@ __noinline int fnat_finish_request(struct fnat_request *fnat, __u32 verdict)
 	return 0;
 }
 
-/* Changes the address; the hook does the rest. */
+/*
+ * Rewrites the source address in the IP header, and stores the old and the new port in `pkt`. The hook then rewrites
+ * the port and the TCP or UDP checksum. For a first fragment, the local address is saved for the later fragments.
+ */
 static __always_inline void fnat_rewrite_source(struct packet *pkt, struct fnat_request *fnat,
 						struct address *local)
 {
@@ -370,13 +439,19 @@ static __always_inline void fnat_rewrite_source(struct packet *pkt, struct fnat_
 	rewrite_source(pkt);
 }
 
-/* The port of any reply that these programs are for. */
+/*
+ * Returns the local port of a full-NAT reply, or of a reply of NAT behind a SYN proxy. Returns NULL for any other
+ * packet.
+ */
 static __always_inline struct local_port *fnat_find_reply_lport(struct packet *pkt)
 {
 	return lport_lookup_reply(pkt) ?: synproxy_nat_saved_lport(pkt);
 }
 
-/* Is the endpoint of endpoint_scratch() that of a server whose replies come through here? */
+/*
+ * Returns whether the address and port in endpoint_scratch() belong to a server whose replies pass through this
+ * director.
+ */
 __noinline int fnat_is_known_server(__u32 family)
 {
 	struct endpoint *ep = endpoint_scratch();
@@ -388,13 +463,19 @@ __noinline int fnat_is_known_server(__u32 family)
 	return 0;
 }
 
-/* Is it one of the ports that full NAT gives out? This machine's own connections have those of the gap. */
+/*
+ * Returns whether full NAT may assign this port, which is in host byte order. The range has a gap for the ports that
+ * the host's own connections use.
+ */
 static __always_inline bool lport_is_in_range(__u32 port)
 {
 	return port >= config.lport_first && port - config.lport_gap_start >= config.lport_gap_size;
 }
 
-/* Does the segment of parsed_headers_scratch(), a server's to a local port without a connection, wait for a record? */
+/*
+ * Returns whether a server's segment to an unknown local port should be dropped for now, because a peer's sync record
+ * for its connection may still arrive (sync_wait.h). The segment is the one in parsed_headers_scratch().
+ */
 __noinline int fnat_reply_awaits_sync(void)
 {
 	struct parsed_headers *hdrs = parsed_headers_scratch();
@@ -406,8 +487,12 @@ __noinline int fnat_reply_awaits_sync(void)
 }
 
 /*
- * The verdict for a packet to a port that nobody has. A server's reply may belong to a connection that is on its way
- * here, and the stack, or the client of NAT, would reset the server.
+ * Returns the verdict for a packet that matches no local port. Usually that is VERDICT_NO_SERVICE, which passes the
+ * packet to the kernel.
+ *
+ * A known server's reply, however, may belong to a connection that is still being copied to this director. The kernel's
+ * stack, or with NAT the client, would respond with a reset and so end the connection at the server. Such a reply is
+ * dropped instead.
  */
 static __always_inline __u32 fnat_unknown_lport_verdict(struct packet *pkt)
 {
@@ -423,6 +508,7 @@ static __always_inline __u32 fnat_unknown_lport_verdict(struct packet *pkt)
 	return in_range || route_is_transit(pkt) ? VERDICT_CONTENDED : VERDICT_NO_SERVICE;
 }
 
+/* Returns whether a full-NAT reply responds to a SYN that redispatch is tracking (redispatch_reply.h). */
 __noinline int fnat_reply_matches_handshake(CTX_TYPE *ctx, struct conn_request *req,
 					    struct local_port *lport)
 {
@@ -436,7 +522,10 @@ __noinline int fnat_reply_matches_handshake(CTX_TYPE *ctx, struct conn_request *
 	return redispatch_match_reply(req, lport->real_idx) && nat_find_vip(lport->real_idx);
 }
 
-/* Is the packet to this port an answer that redispatch withholds? NAT's was screened by nat_handle_reply(). */
+/*
+ * Returns whether redispatch withholds this reply from the client, as it does with a refusal or a late SYN-ACK. Replies
+ * of NAT behind a SYN proxy are skipped, because nat_handle_reply() has already checked them.
+ */
 static __always_inline bool fnat_reply_is_withheld(CTX_TYPE *ctx, struct conn_request *req,
 						   struct local_port *lport)
 {
@@ -445,8 +534,9 @@ static __always_inline bool fnat_reply_is_withheld(CTX_TYPE *ctx, struct conn_re
 }
 
 /*
- * Has the port's connection been over for a while? A peer may have given the port out again, and its last client would
- * reset the new one's server.
+ * Returns whether the TCP connection on this local port has no entry, or has been closed and idle for more than half a
+ * second. A peer may have assigned the port again since then. If the server's segments went to the port's previous
+ * client, that client would reset the new connection.
  */
 __noinline int lport_is_outdated(struct local_port *lport)
 {
@@ -464,7 +554,10 @@ __noinline int lport_is_outdated(struct local_port *lport)
 	       (__s32)(now - READ_ONCE(ref.conn->last_seen)) > (__s32)config.half_second;
 }
 
-/* VERDICT_CONTINUE, or the verdict for a server's segment that may belong to a connection on its way here. */
+/*
+ * Returns VERDICT_CONTINUE, or drops a server's segment to an outdated local port while a peer may still send the
+ * port's new connection.
+ */
 static __always_inline __u32 fnat_check_outdated_lport(struct local_port *lport)
 {
 	if (!sync_is_enabled() || !(migrate_in_progress() || sync_peers_are_opening(clock_now())) ||
@@ -475,7 +568,13 @@ static __always_inline __u32 fnat_check_outdated_lport(struct local_port *lport)
 					  : VERDICT_CONTINUE;
 }
 
-/* Finds the client's connection: VERDICT_CONTINUE or the verdict. The client is in nat_lookup_scratch(). */
+/*
+ * Finds the connection of a reply to this local port, and updates the states of the entry and the port. Returns
+ * VERDICT_CONTINUE, or the reply's verdict. On success, `pkt` has the server and the service, and nat_lookup_scratch()
+ * has the client and the VIP.
+ *
+ * Replies take no lock, so the port's key is checked again after the client has been read.
+ */
 static __always_inline __u32 fnat_find_reply_conn(struct packet *pkt, struct local_port *lport)
 {
 	struct nat_lookup *nat = nat_lookup_scratch();
@@ -492,7 +591,7 @@ static __always_inline __u32 fnat_find_reply_conn(struct packet *pkt, struct loc
 	nat->key.server_port = pkt->source_port;
 	nat->key.protocol = pkt->protocol;
 	if (!lport_recheck_key(lport, key))
-		return VERDICT_CONTENDED; /* the port has just got another flow */
+		return VERDICT_CONTENDED; /* another CPU has just assigned the port to another flow */
 	verdict = fnat_check_outdated_lport(lport);
 	if (verdict != VERDICT_CONTINUE)
 		return verdict;
@@ -522,7 +621,10 @@ static __always_inline __u32 fnat_find_reply_conn(struct packet *pkt, struct loc
 	return VERDICT_CONTINUE;
 }
 
-/* Both ends of a request to a server of the other family. */
+/*
+ * Stores in xlat_scratch() the new addresses and ports of a request to a server of the other address family. Returns
+ * true on success.
+ */
 static __always_inline bool xlat_init_request(struct fnat_request *fnat,
 					      const struct address *local)
 {
@@ -540,7 +642,10 @@ static __always_inline bool xlat_init_request(struct fnat_request *fnat,
 	return true;
 }
 
-/* The packet has had the other family's header since. */
+/*
+ * Updates the request's offsets and lengths after its IP header has been translated. `family` is the packet's original
+ * family.
+ */
 static __always_inline void xlat_update_offsets(struct fnat_request *fnat, __u32 family)
 {
 	__u32 growth = family == FAMILY_IPV6 ? -XLAT_HEADER_GROWTH : XLAT_HEADER_GROWTH;
@@ -552,7 +657,10 @@ static __always_inline void xlat_update_offsets(struct fnat_request *fnat, __u32
 		fnat->frag_mtu += growth;
 }
 
-/* The same of its reply. */
+/*
+ * Stores in `xlat` the new addresses and ports of a reply to a client of the other address family: from the VIP to the
+ * client.
+ */
 static __always_inline void xlat_init_reply(struct xlat *xlat, struct nat_lookup *nat, __u32 family)
 {
 	xlat->source = nat->vip.address;
@@ -562,7 +670,10 @@ static __always_inline void xlat_init_reply(struct xlat *xlat, struct nat_lookup
 	xlat->family = family;
 }
 
-/* And the way to the client: the verdict as of xlat_route_to_client(). */
+/*
+ * Prepares the translation of a reply, and looks up its route to the client. Returns the verdict of
+ * xlat_route_to_client().
+ */
 static __always_inline __u32 xlat_route_reply(struct packet *pkt, struct nat_lookup *nat)
 {
 	struct xlat *xlat = xlat_scratch();
@@ -576,7 +687,10 @@ static __always_inline __u32 xlat_route_reply(struct packet *pkt, struct nat_loo
 						  : pkt->ip_bytes);
 }
 
-/* Changes where the packet goes: to the client, or back to the local address. The hook does the rest. */
+/*
+ * Rewrites a reply's destination address in the IP header: to the client, or back to the local address to undo that.
+ * The hook then rewrites the port and the TCP or UDP checksum.
+ */
 static __always_inline void fnat_rewrite_destination(struct packet *pkt, struct address *address,
 						     __u16 port)
 {
@@ -594,7 +708,10 @@ static __always_inline void fnat_rewrite_destination(struct packet *pkt, struct 
 	rewrite_address4(pkt, &pkt->ip->daddr);
 }
 
-/* From here on it is a reply of NAT. */
+/*
+ * Stores the VIP and its port in `pkt` as the reply's new source. From here on, the packet is handled like a reply of
+ * plain NAT.
+ */
 static __always_inline void fnat_set_vip_source(struct packet *pkt, struct nat_lookup *nat)
 {
 	pkt->new_address6 = &nat->vip.address;

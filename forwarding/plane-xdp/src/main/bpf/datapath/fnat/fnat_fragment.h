@@ -1,14 +1,23 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * fnat_fragment: later fragments with full NAT, whose addresses both change although they have no ports.
+ * fnat_fragment: translates the later fragments of a full-NAT datagram.
  *
- * in:       a fragment; what its datagram's first one left in `fragments`
- * out:      the local address that a request leaves with; a reply with its client's address
+ * Full NAT finds a connection by its ports, but only a datagram's first fragment has ports. Both addresses of the other
+ * fragments must still be rewritten in the same way, or the receiver could not reassemble, for example, a large DNS
+ * response. The first fragment therefore leaves an entry in the map `fragments` (fragment.h), which the later fragments
+ * look up by their addresses and IP identification. The full-NAT programs call this file on the slow path of both
+ * hooks.
+ *
+ * in:       a fragment; the entry that its datagram's first fragment left in `fragments`
+ * out:      the local source address of a request; a reply with the client as its destination
  * maps:     fragments (read, write)
  * verdicts: none
  *
- * Of a request's datagram the trail (fragment.h) also gets the local address. A reply's has two: one from the
- * server to the local address, which has the client's, and the one that NAT makes from the server to the client.
+ * A request has one entry, which fragment.h creates, and to which this file adds the local address.
+ *
+ * A reply has two entries. The first is keyed by the server and the local address, and holds the client's address. The
+ * second is the entry of plain NAT, keyed by the server and the client, and holds the VIP. A later fragment gets the
+ * client's address from the first entry, and then runs through the slow path again as a fragment of plain NAT.
  */
 #ifndef SLUICE_FNAT_FRAGMENT_H
 #define SLUICE_FNAT_FRAGMENT_H
@@ -16,10 +25,13 @@
 #include "../packet/fragment.h"
 #include "../packet/rewrite.h"
 
-/* Beside the protocol: the datagram goes to a local address. No other stage looks for such a trail. */
+/*
+ * A flag in the `protocol` of a fragment key: the datagram is a reply to a local address. It hides the entry from the
+ * lookups of fragment.h.
+ */
 #define FRAG_KEY_TO_LOCAL 0x100
 
-/* The first fragment of a request leaves with this address. */
+/* Adds the local address that a request's first fragment was given to the datagram's entry. */
 static __always_inline void fnat_frag_store_local_addr(struct frag_key *key,
 						       const struct address *local)
 {
@@ -29,7 +41,10 @@ static __always_inline void fnat_frag_store_local_addr(struct frag_key *key,
 		entry->address = *local;
 }
 
-/* The address that the datagram's first fragment left with; 0: nobody knows. */
+/*
+ * Returns the local address that the datagram's first fragment was given, or NULL if it is unknown. The result points
+ * to a copy in scratch memory.
+ */
 static __always_inline struct address *fnat_frag_local_addr(struct frag_key *key)
 {
 	struct frag_entry *entry = bpf_map_lookup_elem(&fragments, key);
@@ -38,11 +53,11 @@ static __always_inline struct address *fnat_frag_local_addr(struct frag_key *key
 	if (!entry || !frag)
 		return NULL;
 	frag->entry.address = entry->address;
-	/* The first one has not left. */
+	/* An all-zero address means that the first fragment has not been sent. */
 	return csum_address(&frag->entry.address) ? &frag->entry.address : NULL;
 }
 
-/* The first fragment of a reply to a local address is for this client. */
+/* Creates the entry for the first fragment of a reply, from which the later fragments get the client's address. */
 static __always_inline void fnat_frag_store_client(struct packet *pkt, const struct address *client)
 {
 	struct frag_scratch *frag = frag_scratch();
@@ -59,7 +74,10 @@ static __always_inline void fnat_frag_store_client(struct packet *pkt, const str
 	frag_store_entry();
 }
 
-/* Gives a later fragment of a reply its client's address; 0: it is none. From then on it is one of NAT. */
+/*
+ * Rewrites the destination of a reply's later fragment from the local address to the client. Returns true, after which
+ * the packet is a fragment of plain NAT. Returns false if the datagram has no entry, or if the entry has expired.
+ */
 static __always_inline bool fnat_frag_restore_client(struct packet *pkt)
 {
 	struct frag_scratch *frag = frag_scratch();

@@ -1,15 +1,27 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * fnat_icmp: ICMP errors about connections with full NAT.
+ * fnat_icmp: translates ICMP errors about full-NAT connections.
  *
- * in:       what icmp.h or icmp6.h made of the error, and its verdict
- * out:      the packet's bytes; how it is sent on
+ * An ICMP error quotes the start of the packet that caused it, and its receiver finds the socket by the quoted
+ * addresses and ports. These must therefore be translated back to the values that the receiver has sent. Otherwise path
+ * MTU discovery, for example, would not work. icmp.h and icmp6.h do this for plain NAT, and this file adds the local
+ * address and port. The ICMP programs of both hooks call fnat_icmp_handle() right after icmp4_handle() or
+ * icmp6_handle().
+ *
+ * in:       the error as icmp.h or icmp6.h has left it, and its verdict
+ * out:      the rewritten packet; how to forward it (struct icmp_route)
  * maps:     those of icmp_flow and lport_assign (read), and of handshake_stats
  * verdicts: those of icmp
  *
- * To the server, NAT has done its part: here the client's end of the quoted packet becomes the local one. Back, the
- * quoted packet went from a local port, which leads to the client; then it is an error of NAT. A server counts its
- * sequence numbers in its own way, and heeds only errors about those that it has sent (RFC 5927).
+ * There are two directions:
+ *   - To the server, about a reply. Plain NAT has already replaced the quoted VIP with the server. This file replaces
+ *     the quoted client with the local address and port.
+ *   - To the client, about a request. The quoted packet comes from a local port, so icmp.h finds no connection. This
+ *     file finds the client by that port, restores the client in the quote, and then forwards the error as plain NAT
+ *     does.
+ *
+ * The quoted TCP sequence number is shifted back too, because a host accepts only errors about sequence numbers that it
+ * has sent (RFC 5927). If the client and the server have different address families, xlat_icmp.h builds a new error.
  */
 #ifndef SLUICE_FNAT_ICMP_H
 #define SLUICE_FNAT_ICMP_H
@@ -18,9 +30,12 @@
 #include "../icmp/icmp6.h"
 #include "xlat_icmp.h"
 
-#define IPV4_MIN_MTU 68 /* RFC 791 */
+#define IPV4_MIN_MTU 68 /* the minimum MTU of RFC 791 */
 
-/* Less is the number in a quoted TCP header, whose checksum need not be there. icmp_check: ICMP's. */
+/*
+ * Subtracts `seq_delta` from the sequence number in a quoted TCP header, which starts at `ports`. Updates the ICMP
+ * checksum at `icmp_check`, and the TCP checksum if the quote is long enough to include it.
+ */
 static __always_inline void fnat_icmp_adjust_quoted_seq(__u16 *ports, void *end, __u16 *icmp_check,
 							__u32 seq_delta)
 {
@@ -32,7 +47,10 @@ static __always_inline void fnat_icmp_adjust_quoted_seq(__u16 *ports, void *end,
 		csum_set_word(check, csum_apply_diff(*check, ~csum_diff), icmp_check);
 }
 
-/* The client's packets leave room for the header that tells the server of it, but need not be below `min_mtu`. */
+/*
+ * Reduces the MTU in a "fragmentation needed" or "packet too big" error for the client, so that the client's packets
+ * leave space for the PROXY header or TOA. The MTU is not reduced below `min_mtu`.
+ */
 static __always_inline void fnat_icmp_reduce_mtu(struct icmp_header *icmp, struct local_port *lport,
 						 __u32 min_mtu)
 {
@@ -42,13 +60,16 @@ static __always_inline void fnat_icmp_reduce_mtu(struct icmp_header *icmp, struc
 	if (!source || !header_reserve || mtu < min_mtu)
 		return;
 	if (mtu - header_reserve < min_mtu && min_mtu == IPV6_MIN_MTU)
-		WRITE_ONCE(source->low_mtu, 1); /* see client_addr_frag_mtu() */
+		WRITE_ONCE(source->low_mtu, 1); /* the client cannot leave that space: see client_addr_frag_mtu() */
 	mtu = bpf_htonl(mtu - min_mtu < header_reserve ? min_mtu : mtu - header_reserve);
 	icmp->checksum = csum_replace4(icmp->checksum, icmp->rest, mtu);
 	icmp->rest = mtu;
 }
 
-/* The local port of the connection that the error to this server is about; 0: it has no full NAT. */
+/*
+ * Finds the local port of the connection that an error on its way to a server is about, and stores it in
+ * fnat_request_scratch(). Returns 1, or 0 if the connection has no local port.
+ */
 __noinline int fnat_icmp_find_lport(struct icmp_route *out)
 {
 	struct fnat_request *fnat = fnat_request_scratch();
@@ -84,7 +105,13 @@ __noinline int fnat_icmp_find_lport(struct icmp_route *out)
 	return 1;
 }
 
-/* Whose local port did the quoted packet come from? The client is in nat_lookup_scratch(); 0: nobody's. */
+/*
+ * Finds the client for an error whose quoted packet went from a local port to a server. In icmp_flow_scratch(),
+ * `endpoint` is then the local address and `client` is the server.
+ *
+ * Returns 1, and stores the client and the VIP in nat_lookup_scratch() and the server in `out`. Returns 0 if the quoted
+ * source is not an assigned local port.
+ */
 __noinline int fnat_icmp_find_client(struct icmp_route *out)
 {
 	struct fnat_request *fnat = fnat_request_scratch();
@@ -127,7 +154,10 @@ __noinline int fnat_icmp_find_client(struct icmp_route *out)
 	return 1;
 }
 
-/* Has another machine than the server, which is on the link, sent the frame? Routers may answer from any MAC. */
+/*
+ * Returns whether the server is on the local link and the frame comes from a MAC address other than the server's. A
+ * server behind a router is not checked, because routers may send from any MAC address.
+ */
 static __always_inline bool fnat_icmp_is_from_other_host(struct ethhdr *eth, struct real *real)
 {
 	__u8 flags = real->flags, *mac = real_hop_by_flags(real, flags)->dst;
@@ -139,8 +169,11 @@ static __always_inline bool fnat_icmp_is_from_other_host(struct ethhdr *eth, str
 }
 
 /*
- * Tells Java of a refused datagram that came from the address of our checks. Hosts limit their errors to each address,
- * so a check may get none (docs/development/full-nat.md#refused-datagrams).
+ * Signals to the daemon that a server has refused a UDP datagram whose source was the address that the health checks
+ * use too.
+ *
+ * A host limits the rate of its ICMP errors to each address. The clients' datagrams may use up that rate, so that a UDP
+ * check gets no error and passes although the port is closed (docs/development/full-nat.md#refused-datagrams).
  */
 __noinline int fnat_icmp_report_refusal(CTX_TYPE *ctx, __u32 l3, __u32 real_idx)
 {
@@ -160,7 +193,11 @@ __noinline int fnat_icmp_report_refusal(CTX_TYPE *ctx, __u32 l3, __u32 real_idx)
 	return 0;
 }
 
-/* The rest of an error to a server. */
+/*
+ * Finishes an ICMPv4 error on its way to a server: replaces the quoted client with the local address and port, and
+ * shifts the quoted sequence number back. If the client itself has sent the error, the outer source is replaced too.
+ * Returns 1 on success.
+ */
 __noinline int fnat_icmp4_to_server(CTX_TYPE *ctx, struct icmp_route *out)
 {
 	struct fnat_request *fnat = fnat_request_scratch();
@@ -182,7 +219,10 @@ __noinline int fnat_icmp4_to_server(CTX_TYPE *ctx, struct icmp_route *out)
 	return 1;
 }
 
-/* An error about a packet from a local port: to its client. */
+/*
+ * Rewrites an ICMPv4 error about a packet from a local port into an error for that port's client, and routes it.
+ * Returns the verdict.
+ */
 __noinline int fnat_icmp4_to_client(CTX_TYPE *ctx, struct icmp_route *out)
 {
 	struct fnat_request *fnat = fnat_request_scratch();
@@ -206,6 +246,7 @@ __noinline int fnat_icmp4_to_client(CTX_TYPE *ctx, struct icmp_route *out)
 	return icmp4_to_client(ctx, &err, out);
 }
 
+/* The IPv6 version of fnat_icmp4_to_server(). */
 __noinline int fnat_icmp6_to_server(CTX_TYPE *ctx, struct icmp_route *out)
 {
 	struct fnat_request *fnat = fnat_request_scratch();
@@ -227,6 +268,7 @@ __noinline int fnat_icmp6_to_server(CTX_TYPE *ctx, struct icmp_route *out)
 	return 1;
 }
 
+/* The IPv6 version of fnat_icmp4_to_client(). */
 __noinline int fnat_icmp6_to_client(CTX_TYPE *ctx, struct icmp_route *out)
 {
 	struct fnat_request *fnat = fnat_request_scratch();
@@ -249,7 +291,7 @@ __noinline int fnat_icmp6_to_client(CTX_TYPE *ctx, struct icmp_route *out)
 	return icmp6_to_client(ctx, &err, iflow->endpoint.protocol, out);
 }
 
-/* Is this server of another family than its clients? */
+/* Returns whether the server's address family differs from that of its clients (NAT46 or NAT64). */
 static __always_inline bool xlat_is_needed(__u32 real_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
@@ -257,7 +299,10 @@ static __always_inline bool xlat_is_needed(__u32 real_idx)
 	return real && real->family != svc_family(real_service_idx(real_idx));
 }
 
-/* The error to a server of the other family. */
+/*
+ * Replaces an error on its way to a server with the equivalent error of the server's address family. Returns 1 on
+ * success.
+ */
 __noinline int fnat_icmp_xlat_to_server(CTX_TYPE *ctx, struct icmp_route *out)
 {
 	struct fnat_request *fnat = fnat_request_scratch();
@@ -274,7 +319,10 @@ __noinline int fnat_icmp_xlat_to_server(CTX_TYPE *ctx, struct icmp_route *out)
 	       ctx_replace_with_xlat_error(ctx, 0);
 }
 
-/* And to a client of the other family. */
+/*
+ * Replaces an error on its way to a client with the equivalent error of the client's address family, and routes it.
+ * Returns the verdict.
+ */
 __noinline int fnat_icmp_xlat_to_client(CTX_TYPE *ctx, struct icmp_route *out)
 {
 	struct fnat_request *fnat = fnat_request_scratch();
@@ -298,7 +346,11 @@ __noinline int fnat_icmp_xlat_to_client(CTX_TYPE *ctx, struct icmp_route *out)
 	return verdict;
 }
 
-/* Completes what the stages of ICMP say of an error, where full NAT is in use. */
+/*
+ * Applies full NAT to an ICMP error, and returns the final verdict. `verdict` is the result of icmp4_handle() or
+ * icmp6_handle(). An error that these functions forward may be on its way to a full-NAT server. An error for which they
+ * found no connection (VERDICT_ICMP) may quote a local port.
+ */
 static __always_inline __u32 fnat_icmp_handle(CTX_TYPE *ctx, struct icmp_route *out, __u32 verdict,
 					      __u32 family)
 {
@@ -312,7 +364,7 @@ static __always_inline __u32 fnat_icmp_handle(CTX_TYPE *ctx, struct icmp_route *
 			return VERDICT_BROKEN;
 		return verdict;
 	}
-	/* Once more, as the look-up for NAT has changed places. */
+	/* The error is parsed again, because icmp_flow_lookup() has swapped the two ends in icmp_flow_scratch(). */
 	if (verdict != VERDICT_ICMP ||
 	    (family == FAMILY_IPV6 ? icmp6_parse(ctx, out) : icmp4_parse(ctx, out)) !=
 		    VERDICT_CONTINUE ||

@@ -1,15 +1,24 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * lport_alloc: chooses a local address and port for a connection with full NAT.
+ * lport_alloc: allocates the local address and port from which a full-NAT connection reaches its server.
+ *
+ * The server's replies are matched to their client by the local address and port, so no two connections to one server
+ * may share that pair. Each server has the whole port range to itself. lport_assign.h calls lport_alloc() in
+ * PROGRAM_FNAT_REQUEST when a connection has no port yet, usually for its SYN. This file also defines struct
+ * fnat_request, which carries a request through the full-NAT programs.
  *
  * in:       a client's flow, its server
- * out:      an address and port that nobody else has at this server, locked
+ * out:      a local address and port that no other connection uses at this server, locked for the caller
  * maps:     sources, local_ports (read, write), given_ports, given_embryos, local_addresses (read); those of table
  * verdicts: none
  *
- * Nothing has to free a port: the state of the connection that had it last says whether it is in use. Each server has
- * all ports of its own. They are taken in turn, so that the one that has rested longest comes next. Where none is free,
- * one of a closed or half-open connection changes hands.
+ * Ports are never freed explicitly. A port's record in `local_ports` names the flow that had the port last, and that
+ * flow's connection entry shows whether the port is still in use (lport_usage()). An allocation has two steps:
+ *   1. lport_search() probes up to 64 ports without a lock, and remembers the least used one. It starts at a cursor
+ *      that rotates through the server's ports, so that the port that has been unused for the longest time comes first.
+ *      If no port is free, it settles for the port of a closed connection, and then for that of a half-open connection.
+ *   2. lport_claim() checks that port again under its previous owner's lock, and takes it with a compare-and-swap. If
+ *      another CPU was faster, the search is repeated.
  */
 #ifndef SLUICE_LPORT_ALLOC_H
 #define SLUICE_LPORT_ALLOC_H
@@ -19,15 +28,19 @@
 #include "lport_state.h"
 #include "../conn/states.h"
 
-/* A connection, and the place of its port. */
+/* A connection entry and the storage of its local port, as found by conn_find_ref(). */
 struct conn_ref {
 	struct conn_lport *conn_lport;
 	struct conn *conn;
-	__u32 owner_tag; /* what is there if it has one */
+	__u32 owner_tag; /* the tag that `conn_lport` has if it belongs to this entry */
+	/* The enum conn_table that holds the entry. */
 	__u32 table;
 };
 
-/* The flow's entry in either table; 0: it has none. */
+/*
+ * Finds the flow's entry in the main or the embryonic table, and fills in `ref`. Returns true, or false if the flow has
+ * no entry.
+ */
 static __always_inline bool conn_find_ref(struct flow *flow, struct conn_ref *ref)
 {
 	__u32 slot = conn_filter_may_contain(flow->hash) ? conn_find_slot(flow, TABLE_MAIN) : 0,
@@ -54,20 +67,27 @@ static __always_inline bool conn_find_ref(struct flow *flow, struct conn_ref *re
 }
 
 /*
- * The beginning of the places where ports of this local address are, for this server. Without a secret, as both come
- * from the configuration: so another director's ports find their places free, which are the same there.
+ * Returns the base index in `local_ports` for one server and one local address. A port's slot is this base plus the
+ * port number.
+ *
+ * The hash uses no secret, because both inputs come from the configuration and not from clients. A port therefore has
+ * the same slot on every director, so the ports that a peer sends find their slots free.
  */
 static __always_inline __u32 lport_base_slot(__u64 server, __u32 local)
 {
 	return (server * SERVICE_HASH + local * SECOND_HASH) >> SET_SHIFT;
 }
 
+/* Returns an IPv4 address as it is, or the 32-bit hash of an IPv6 address. */
 static __always_inline __u32 addr_key32(const struct address *a, __u32 family)
 {
 	return family == FAMILY_IPV6 ? addr_hash(a) : a->word[0];
 }
 
-/* The place of a port, by the server and the address of ours that it sees. */
+/*
+ * Returns the index in `local_ports` of a local port, for a server, a server port and a local address. The ranges of
+ * different servers and addresses may overlap, so a reader must check whose record the slot holds.
+ */
 __noinline int lport_slot(__u32 real_idx, __u32 addr_idx, __u32 server_port, __u32 protocol,
 			  __u32 port)
 {
@@ -87,56 +107,70 @@ static __always_inline __u32 lport_slot_of(const struct local_port *lport)
 			  lport->port);
 }
 
-/* What the SYN proxy knows of a port; 0: its client has answered no cookie. */
+/* Returns the SYN proxy's state for a local port, or NULL if the port's connection did not start with a SYN cookie. */
 static __always_inline struct synproxy_port *synproxy_port_of(const struct local_port *lport)
 {
 	return lport->proxied ? TABLE_AT(proxied_ports, lport_slot_of(lport)) : NULL;
 }
 
-/* The search for a port. */
+/* The state of one search for a port. lport_search() initializes it, and lport_probe() updates it. */
 struct lport_search {
+	/* The position in the server's rotation of addresses and ports at which the search starts. */
 	__u32 cursor;
-	__u32 addr_range;   /* as in struct fnat_source */
-	__u32 preferred_addr;     /* a persistent client's local address: its place in the range + 1; 0: any */
-	__u32 best_usage;     /* of the best port so far: LPORT_USAGE_… */
-	__u32 best_step;    /* and how far that is from the turn */
-	__u16 slot_conflicts; /* ports that were free, but another server or address had their slot */
-	__u16 accepted_usage;  /* a port of this use ends the search at once */
+	__u32 addr_range;   /* as in struct fnat_source: index of the first local address | number of addresses << 16 */
+	/* a persistent client's address, as its offset in the range + 1, or 0 for any address */
+	__u32 preferred_addr;
+	__u32 best_usage;     /* the LPORT_USAGE_… of the best port so far */
+	__u32 best_step;    /* the distance of that port from `cursor` */
+	__u16 slot_conflicts; /* probes whose slot was in use by a port of another server or local address */
+	__u16 accepted_usage;  /* a port with this LPORT_USAGE_… or a lower one ends the search at once */
 };
 
-/* What goes to a server by full NAT; the programs of fnat.h go on with it. */
+/*
+ * A full-NAT request on its way through the tail-called programs. fnat_prepare_request() or the fast path's
+ * fast_fnat_syn() describes the packet, and the full-NAT programs add the local port.
+ */
 struct fnat_request {
 	struct flow flow;
-	struct flow previous_flow; /* whose port it might get */
-	__u64 previous_key; /* the key of who had it when it was chosen */
+	struct flow previous_flow; /* the last owner of the port that is being examined */
+	__u64 previous_key; /* the key of the chosen port at the time of the search */
 	__u32 real_idx;
-	__u32 l3; /* where the headers are in the frame */
+	__u32 l3; /* the offsets of the IP header and of the TCP or UDP header (l4; 0 in a later fragment), in bytes */
 	__u32 l4;
-	__u32 ifindex;	/* where it leaves */
-	__u32 resolve_idx;	/* as in struct xdp_to_tc_header */
-	__u32 frag_mtu; /* send in fragments of at most so many bytes; 0: whole */
+	__u32 ifindex;	/* the device through which the packet leaves */
+	/* the server's index if its next hop is unresolved, or 0: see struct xdp_to_tc_header */
+	__u32 resolve_idx;
+	__u32 frag_mtu; /* the MTU to fragment the packet to, or 0 to send it unfragmented */
+	/* The length of the IP header plus the TCP or UDP header, in bytes. */
 	__u32 header_len;
+	/* The length of the whole IP packet, in bytes. */
 	__u32 ip_bytes;
+	/* The destination port at the server, in network byte order. */
 	__u16 server_port;
 	__u8 protocol;
+	/* The packet's EV_… event. An ACK with a valid SYN cookie counts as EV_SYN. */
 	__u8 event;
-	__u32 seq; /* of a SYN: its sequence number */
-	__u32 tsval; /* and its timestamp; 0: none */
-	/* The answer: number and port of the local address, and their place in local_ports. */
+	__u32 seq; /* the sequence number of a SYN or reset, in host byte order */
+	__u32 tsval; /* the TCP timestamp of that segment, or 0 if it has none */
+	/*
+	 * The result of lport_find_or_assign(): the local address's index with the LPORT_… flags, the local port in
+	 * network byte order, and the port's index in `local_ports`.
+	 */
 	__u16 addr_flags;
 	__u16 port;
 	__u32 lport_slot;
-	__u32 addr_method; /* what has to go in front of its data: CLIENT_ADDR_… */
-	struct frag_key frag_key; /* of a fragment: what finds its trail */
-	__u32 frag_id; /* as in struct parsed_headers */
+	__u32 addr_method; /* the CLIENT_ADDR_… to apply to this packet (client_addr_filter.h) */
+	struct frag_key frag_key; /* for a fragment, the key of its datagram's entry in `fragments` */
+	__u32 frag_id; /* the identification of an IPv6 fragment, as in struct parsed_headers */
 	struct lport_search search;
-	__u32 prepared; /* by fnat_prepare_request(), for this packet */
-	__u32 drop_verdict; /* the verdict when it gets no port */
-	__u32 csum_diff; /* of the sum over its TCP header, by client_addr_filter.h */
+	__u32 prepared; /* 1 if fnat_prepare_request() has filled in this struct for the current packet */
+	__u32 drop_verdict; /* the packet's verdict if it gets no port */
+	__u32 csum_diff; /* the checksum difference of the changes that client_addr_filter.h has made */
+	/* The connection log's record, which waits here until the local port is known. */
 	struct log_pending log;
 };
 
-/* 0 -> a processor has one packet at a time. */
+/* Scratch memory. One entry per CPU is enough, because a CPU processes one packet at a time. */
 PERCPU_MAP(outgoings, struct fnat_request, 1);
 
 static __always_inline struct fnat_request *fnat_request_scratch(void)
@@ -146,7 +180,10 @@ static __always_inline struct fnat_request *fnat_request_scratch(void)
 	return bpf_map_lookup_elem(&outgoings, &zero);
 }
 
-/* The port with this number, in network order. */
+/*
+ * Returns the port at position `index` of the port range, in network byte order, skipping the range's gap. `invisible`
+ * ports appear in no packet (NAT behind a SYN proxy), so they use all numbers from 1.
+ */
 static __always_inline __u16 lport_port_at(__u32 index, bool invisible)
 {
 	__u32 port = config.lport_first + index;
@@ -158,16 +195,19 @@ static __always_inline __u16 lport_port_at(__u32 index, bool invisible)
 	return bpf_htons(port);
 }
 
-/* What was read about the port before is its own if it still has this key. */
+/*
+ * Returns whether the port still has this key. If so, the port has not been reassigned, and the fields that the caller
+ * has read without a lock belong to that flow.
+ */
 static __always_inline bool lport_recheck_key(struct local_port *lport, __u64 key)
 {
-	asm volatile("" : : : "memory"); /* all that comes first */
+	asm volatile("" : : : "memory"); /* compiler barrier: the caller's reads must come first */
 	return READ_ONCE(
 		       ADDR_DEP(lport, addr_dep_value(&lport->client) | READ_ONCE(lport->real_idx))
 			       ->key) == key;
 }
 
-/* The flow that had this port last. */
+/* Rebuilds the flow that had this port last, from the port's key and client address. */
 static __always_inline void lport_get_flow(struct flow *flow, const struct local_port *lport,
 					   __u64 key)
 {
@@ -180,7 +220,7 @@ static __always_inline void lport_get_flow(struct flow *flow, const struct local
 	flow_set_endpoint(flow, service_idx, service ? service->key : 0);
 }
 
-/* Does the flow still have the port? Then this is where. */
+/* Returns whether the flow has a connection entry that still uses this port. If so, `ref` points to that entry. */
 static __always_inline bool lport_is_owned_by(struct flow *flow, const struct local_port *lport,
 					      struct conn_ref *ref)
 {
@@ -193,16 +233,23 @@ static __always_inline bool lport_is_owned_by(struct flow *flow, const struct lo
 	       (conn_lport.addr_flags & (MAX_LOCAL_ADDRS - 1)) == lport->addr_idx;
 }
 
-/* The lower, the sooner a new connection gets the port. */
+/*
+ * How heavily a port is in use. A search prefers the lowest value, and never takes a BUSY port. A port is FREE if no
+ * connection entry uses it, or if its short UDP flow has long been silent.
+ */
 #define LPORT_USAGE_FREE 0
-#define LPORT_USAGE_IDLE 1	 /* its connection has an entry, but is over */
-#define LPORT_USAGE_HALF_OPEN 2 /* its handshake is not complete: a flood of SYNs must not use up the ports */
+#define LPORT_USAGE_IDLE 1	 /* the connection is over, but still has an entry */
+#define LPORT_USAGE_HALF_OPEN 2 /* may be taken, so that a SYN flood cannot use up all ports */
 #define LPORT_USAGE_BUSY 3
 
-/* In jiffies; config.half_second is half a second. */
+/* Converts seconds to jiffies. */
 #define SECONDS(n) (2 * (n) * config.half_second)
 
-/* A flow of UDP whose datagrams all came within half a second, such as a DNS query. */
+/*
+ * Returns the usage of a UDP flow whose datagrams all came within half a second, such as a DNS query. `idle` is in
+ * jiffies. The port is IDLE after 1 second, or after 5 seconds if the server has not replied, and FREE after 30
+ * seconds.
+ */
 static __always_inline int lport_udp_usage(const struct local_port *lport, __s32 idle)
 {
 	if (idle > (__s32)SECONDS(30))
@@ -212,7 +259,9 @@ static __always_inline int lport_udp_usage(const struct local_port *lport, __s32
 		       : LPORT_USAGE_BUSY;
 }
 
-/* A connection of TCP that is not established. idle: jiffies since its last packet. */
+/*
+ * Returns the usage of a TCP connection that is not established. `idle` is the time since its last packet, in jiffies.
+ */
 static __always_inline int lport_tcp_usage(const struct local_port *lport, __u32 state, __u32 table,
 					   __s32 idle)
 {
@@ -223,13 +272,20 @@ static __always_inline int lport_tcp_usage(const struct local_port *lport, __u32
 	if (lport_state == LPORT_UNANSWERED || (table == TABLE_EMBRYONIC && state_is_active(state)))
 		return LPORT_USAGE_HALF_OPEN;
 	if (state == ST_CLOSE_WAIT || state == ST_FIN_WAIT)
-		return LPORT_USAGE_BUSY; /* half closed: the other side may send for as long as it likes */
-	/* Data before a FIN may be retransmitted, and the server may have ignored a client's reset. */
+		return LPORT_USAGE_BUSY; /* half-closed: the other side may continue to send indefinitely */
+	/*
+	 * The port stays busy for a while, because data before a FIN may be retransmitted, and the server may have
+	 * ignored a client's reset.
+	 */
 	return idle > (__s32)SECONDS(state == ST_TIME_WAIT ? 10 : 1) ? LPORT_USAGE_IDLE
 								     : LPORT_USAGE_BUSY;
 }
 
-/* What the flow with this key, which had the port last, does with it. Then it is `previous_flow`; ref->conn_lport: it has the port. */
+/*
+ * Returns the LPORT_USAGE_… of a port whose last owner has the flow key `key`, and stores that owner in
+ * fnat->previous_flow. Afterward, ref->conn_lport points to the owner's reference to the port, or is NULL if the owner
+ * no longer has the port.
+ */
 static __always_inline int lport_usage(struct fnat_request *fnat, const struct local_port *lport,
 				       __u64 key, struct conn_ref *ref)
 {
@@ -251,8 +307,11 @@ static __always_inline int lport_usage(struct fnat_request *fnat, const struct l
 }
 
 /*
- * A first look, without a lock: while an entry moves, its port may seem free. lport_claim() decides. next_slot: the place of
- * the following port, which is read ahead while this one's holder comes from memory.
+ * Returns the LPORT_USAGE_… of the port at `slot`, without taking a lock. The result is only a hint: a port can seem
+ * free while its connection entry is being moved, so lport_claim() checks again.
+ *
+ * `next_slot` is the slot of the following port, which is prefetched while the CPU waits for the entry of this port's
+ * owner.
  */
 __noinline int lport_peek_usage(struct fnat_request *fnat, __u32 slot, __u32 next_slot)
 {
@@ -275,7 +334,10 @@ __noinline int lport_peek_usage(struct fnat_request *fnat, __u32 slot, __u32 nex
 	return lport_usage(fnat, lport, key, &ref);
 }
 
-/* Replies to this port would look like requests to a service: the local address may be a virtual one, too. */
+/*
+ * Returns whether a service has this local address and port. A local address may also be a VIP, and the server's
+ * replies to such a port would be taken for requests to the service.
+ */
 __noinline int lport_clashes_with_service(struct address *local, __u32 port, __u32 protocol,
 					  __u32 family)
 {
@@ -286,18 +348,20 @@ __noinline int lport_clashes_with_service(struct address *local, __u32 port, __u
 }
 
 /*
- * So many ports are looked at. The first ones follow each other; the others are spread over the whole range, as
- * connections that began together have long rows of ports.
+ * A search probes at most LPORT_MAX_PROBES ports. The first LPORT_LINEAR_PROBES are consecutive. The others are spread
+ * over the whole range, because connections that started together occupy long runs of ports.
  */
 #define LPORT_MAX_PROBES 64
 #define LPORT_LINEAR_PROBES 8
+/* The numbers of the probes from which on a search settles for an IDLE port, and for a HALF_OPEN port. */
 #define LPORT_PROBES_BEFORE_IDLE 4
 #define LPORT_PROBES_BEFORE_HALF_OPEN 12
-#define LPORT_PREFERRED_ADDR_PROBES 48 /* after these a persistent client gets another address rather than none */
+#define LPORT_PREFERRED_ADDR_PROBES 48 /* after these probes, a persistent client may get any local address */
 
-/* Multiples of the golden ratio divide a range evenly, however many of them are taken. */
+/* 2^32 divided by the golden ratio. Its multiples are spread evenly over a range, however many of them are taken. */
 #define GOLDEN_RATIO_32 0x9e3779b9U
 
+/* Returns the distance of probe `i` from the cursor, in a range of `total` combinations of address and port. */
 static __always_inline __u32 lport_probe_step(__u32 i, __u32 total)
 {
 	return i < LPORT_LINEAR_PROBES || total <= LPORT_PREFERRED_ADDR_PROBES
@@ -305,7 +369,10 @@ static __always_inline __u32 lport_probe_step(__u32 i, __u32 total)
 		       : (__u64)(i * GOLDEN_RATIO_32) * total >> 32;
 }
 
-/* Looks at one more port, and keeps the best in `fnat`. 1: the search is over. */
+/*
+ * Performs probe `i` of a search, and stores the port in `fnat` if it is the best so far. Returns 1 if the search is
+ * over, or 0 to continue. Consecutive positions go through all local addresses before they advance to the next port.
+ */
 __noinline int lport_probe(struct fnat_request *fnat, __u32 i)
 {
 	struct real *real = fnat ? TABLE_AT(reals, fnat->real_idx) : NULL;
@@ -317,7 +384,7 @@ __noinline int lport_probe(struct fnat_request *fnat, __u32 i)
 
 	if (!real)
 		return 1;
-	invisible = real_is_synproxy_nat(fnat->real_idx); /* so no program here can want the same port */
+	invisible = real_is_synproxy_nat(fnat->real_idx); /* such a port cannot clash with a socket of this host */
 	preferred = i < LPORT_PREFERRED_ADDR_PROBES ? fnat->search.preferred_addr : 0;
 	count = preferred ? 1 : fnat->search.addr_range >> 16;
 	total = count * (invisible ? 0xffff : config.lport_count);
@@ -355,8 +422,11 @@ __noinline int lport_probe(struct fnat_request *fnat, __u32 i)
 }
 
 /*
- * Servers that tie a session to an address, as FTP's do, must see all connections of a persistent client come from one.
- * The hash has no secret, so all directors choose the same.
+ * Returns the local address for a client of a persistent service, as its offset in the server's range plus 1. Returns 0
+ * if any address will do.
+ *
+ * Servers that tie a session to an address, as FTP servers do, must see all of a client's connections come from the
+ * same address. The hash uses no secret, so all directors choose the same address.
  */
 static __always_inline __u32 lport_preferred_addr(struct fnat_request *fnat, __u32 count)
 {
@@ -367,9 +437,13 @@ static __always_inline __u32 lport_preferred_addr(struct fnat_request *fnat, __u
 	return (__u32)hash_mix64(flow_client_fold32(&fnat->flow)) % count + 1;
 }
 
-/* So many turns a processor takes at once while a server's cursor is busy. */
+/* The number of positions that a CPU reserves at once while several CPUs contend for a server's cursor. */
 #define LPORT_CURSOR_BATCH 256
 
+/*
+ * Returns the position at which the next search starts, from the server's shared cursor or from this CPU's reserved
+ * batch.
+ */
 static __always_inline __u32 lport_next_cursor(struct fnat_source *source, struct percpu_slot *pcpu)
 {
 	if (!percpu_is_busy(pcpu)) {
@@ -385,7 +459,7 @@ static __always_inline __u32 lport_next_cursor(struct fnat_source *source, struc
 	return pcpu->cursor++;
 }
 
-/* The next search need not look at these ports again. */
+/* Advances the cursor past the ports that a search has skipped, so that the next search does not probe them again. */
 static __always_inline void lport_advance_cursor(struct fnat_source *source,
 						 struct percpu_slot *pcpu, __u32 steps)
 {
@@ -398,10 +472,16 @@ static __always_inline void lport_advance_cursor(struct fnat_source *source,
 		pcpu->reserved -= min_branchless(steps, pcpu->reserved);
 }
 
-/* One such search may be bad luck in a crowded table, and must not cost other clients their handshakes. */
+/*
+ * The number of consecutive searches that must find only half-open ports before later searches take such a port at
+ * once. A single such search may be bad luck in a crowded table, and must not cost other clients their handshakes.
+ */
 #define LPORT_SHORTAGE_THRESHOLD 4
 
-/* In a flood the next searches would find nothing better either, and each look waits for memory. */
+/*
+ * Lowers the bar for this CPU's remaining searches in this jiffy, if a search under heavy load has found no free port.
+ * In a flood, those searches would find nothing better either, and each probe costs a cache miss.
+ */
 static __always_inline void lport_track_shortage(struct percpu_slot *pcpu, __u32 usage)
 {
 	if (!pcpu || pcpu->uses < PERCPU_BUSY_USES)
@@ -412,7 +492,11 @@ static __always_inline void lport_track_shortage(struct percpu_slot *pcpu, __u32
 		pcpu->accepted_usage = usage;
 }
 
-/* Chooses an address and port for the flow; 0: there is none. */
+/*
+ * Searches for the least used local address and port, and stores them in `fnat`. The port is not claimed yet. Returns
+ * 1, or 0 if all probed ports are busy. If many probes failed only because other servers or addresses occupy their
+ * slots, sets config.lports_crowded for the daemon.
+ */
 __noinline int lport_search(struct fnat_request *fnat)
 {
 	struct fnat_source *source = fnat ? TABLE_AT(sources, fnat->real_idx) : NULL;
@@ -443,16 +527,22 @@ __noinline int lport_search(struct fnat_request *fnat)
 	return 1;
 }
 
-/* Has the port's last holder a lock to be taken, beside that of the flow which wants the port? */
+/*
+ * Returns whether the lock of the port's previous owner must be taken. It must not if there is no owner, or if the
+ * owner shares the lock that the caller already holds for `flow`.
+ */
 static __always_inline bool lport_needs_owner_lock(struct flow *owner, struct flow *flow)
 {
 	return owner->key && conn_lock_index(owner) != conn_lock_index(flow);
 }
 
 /*
- * Locks the port, and takes it from the flow that has it: what still comes from there gets another one. That flow is
- * locked meanwhile, as conn_promote() and rehash_entry() copy its port under the same lock. 0: another processor was faster,
- * or the port is in use after all.
+ * Locks the chosen port, and takes it away from its previous owner, whose later packets get another port. Returns 1 on
+ * success. Returns 0 if another CPU was faster, or if the port turns out to be in use. The caller holds the lock of its
+ * own flow, and releases the port with lport_publish().
+ *
+ * The previous owner's flow is locked meanwhile, because conn_promote() and rehash_entry() copy that flow's port under
+ * the same lock.
  */
 __noinline int lport_claim(struct fnat_request *fnat)
 {
@@ -475,19 +565,21 @@ __noinline int lport_claim(struct fnat_request *fnat)
 		conn_lport_write(ref.conn_lport, 0, 0, 0);
 	if (lock)
 		conn_unlock(lock);
-	ORDER_BARRIER(); /* who reads what follows sees the lock */
+	ORDER_BARRIER(); /* a reader that sees the caller's later writes must also see KEY_LOCK */
 	return claimed;
 }
 
-/* Searches so often when other processors take the ports that it has chosen. */
+/* The maximum number of searches for one packet, if other CPUs keep taking the chosen port. */
 #define LPORT_MAX_SEARCHES 3
 
-/* Chooses a port and locks it; 0: fnat->drop_verdict says why not. */
+/*
+ * Searches for a port and claims it. Returns true with the port locked, or false with the reason in fnat->drop_verdict.
+ */
 static __always_inline bool lport_alloc(struct fnat_request *fnat)
 {
 #pragma nounroll
 	for (int i = 0; i < LPORT_MAX_SEARCHES; i++) {
-		OPTIMIZER_HIDE_VAR(i); /* as in conn_insert_into() */
+		OPTIMIZER_HIDE_VAR(i); /* keeps the loop's bound visible to the verifier, as in conn_insert_into() */
 		if (!lport_search(fnat))
 			return false;
 		if (lport_claim(fnat))

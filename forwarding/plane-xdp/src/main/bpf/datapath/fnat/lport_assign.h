@@ -1,14 +1,23 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * lport_assign: the ports of full NAT. To its server a connection comes from a port of an address of ours.
+ * lport_assign: finds the local port of a full-NAT request, and assigns one if the connection has none.
+ *
+ * With full NAT, a connection reaches its server from a local address and port of the director. PROGRAM_FNAT_REQUEST
+ * calls lport_find_or_assign() for each request that it handles, at both hooks. A SYN usually gets a new port, which
+ * lport_alloc.h chooses, and the connection's later packets find that port again.
  *
  * in:       a client's flow, its server
- * out:      its local address and port; or whose they are
+ * out:      the flow's local address and port; the record by which replies find the client
  * maps:     given_ports, given_embryos, local_ports, sources (read, write), local_addresses; those of table; locks
  * verdicts: no_port, collision, contended
  *
- * A request's port lies beside its connection: at the same place of another table (conn_lport.h). A reply finds its
- * client by server, local address and port (local_ports). Which port a connection gets, lport_alloc.h says.
+ * An assignment is stored twice, once for each direction. Requests find a struct conn_lport at the position of their
+ * connection entry in a parallel table (conn_lport.h). Replies find a struct local_port in `local_ports`, by the server
+ * and the local address and port (lport_lookup.h). lport_find_or_assign() holds the flow's lock while it writes them.
+ *
+ * This file also starts over when a client reconnects from the same port, and maintains LPORT_SLOW_PATH. That flag is
+ * set while a connection needs more than new addresses and ports: shifted TCP numbers, the client's address, or the SYN
+ * proxy.
  */
 #ifndef SLUICE_LPORT_ASSIGN_H
 #define SLUICE_LPORT_ASSIGN_H
@@ -17,7 +26,7 @@
 #include "../client_addr/client_addr_state.h"
 #include "../synproxy/synproxy_state.h"
 
-/* Does the server learn who its clients are? */
+/* Returns whether the server is configured to learn its clients' addresses. */
 static __always_inline bool client_addr_is_enabled(__u32 real_idx)
 {
 	struct fnat_source *source = TABLE_AT(sources, real_idx);
@@ -25,13 +34,20 @@ static __always_inline bool client_addr_is_enabled(__u32 real_idx)
 	return source && READ_ONCE(source->addr_method);
 }
 
-/* Do the connection's packets need more than other addresses and ports? */
+/*
+ * Returns LPORT_SLOW_PATH if the connection has sequence offsets or its server learns the client's address, and
+ * otherwise 0.
+ */
 static __always_inline __u32 lport_slow_path_flag(struct local_port *lport, __u32 real_idx)
 {
 	return lport_has_deltas(lport) || client_addr_is_enabled(real_idx) ? LPORT_SLOW_PATH : 0;
 }
 
-/* A connection begins on the port: its numbers, delivery and proxy start over. */
+/*
+ * Initializes a port for a new connection. Resets the sequence offsets, the delivery of the client's address and the
+ * SYN proxy's state, and sets the LPORT_… flags in fnat->addr_flags. If the server may still have the port's previous
+ * connection in TIME_WAIT, the new connection's numbers are shifted above the old ones.
+ */
 static __always_inline void lport_begin_conn(struct local_port *lport, struct fnat_request *fnat)
 {
 	struct synproxy_port *proxy;
@@ -59,15 +75,21 @@ static __always_inline void lport_begin_conn(struct local_port *lport, struct fn
 	fnat->addr_flags = (fnat->addr_flags & (MAX_LOCAL_ADDRS - 1)) | flags;
 }
 
-/* Does a client's flow stand for all its connections to several ports? */
+/*
+ * Returns whether the service covers several ports: a firewall mark, all ports, or FTP. A flow's key has no destination
+ * port, so one entry then stands for all connections from one client port.
+ */
 static __always_inline bool svc_is_multiport(const struct service *service)
 {
 	return service && (service->mark || !service->port || service->ftp);
 }
 
 /*
- * The flow's local port is for another port of its server, and an entry has room for only one. So a datagram gets the
- * same local port at fnat->lport_slot, if that is free.
+ * Claims the flow's existing local port for a second port of its server, in the slot fnat->lport_slot. Returns true, or
+ * false if that slot is in use.
+ *
+ * This is for a UDP client that sends from one source port to two ports of a multiport service. Both share one
+ * connection entry, which can store only one local port.
  */
 static __always_inline bool lport_claim_same_port(struct fnat_request *fnat,
 						  const struct conn_lport *conn_lport)
@@ -82,7 +104,10 @@ static __always_inline bool lport_claim_same_port(struct fnat_request *fnat,
 	return !(fnat->previous_key & KEY_LOCK) && lport_claim(fnat);
 }
 
-/* Gives the flow a port, and writes it beside its entry; 0: none is free. The flow is locked. */
+/*
+ * Assigns a local port to the flow, initializes the port's record, and stores the port beside the flow's entry. The
+ * caller holds the flow's lock. Returns true, or false with the reason in fnat->drop_verdict.
+ */
 static __always_inline bool lport_assign(struct fnat_request *fnat, struct conn_ref *ref,
 					 const struct conn_lport *conn_lport)
 {
@@ -90,12 +115,16 @@ static __always_inline bool lport_assign(struct fnat_request *fnat, struct conn_
 			 svc_is_multiport(TABLE_AT(services, fnat->flow.service_idx));
 	struct local_port *lport;
 
-	if (same_port && fnat->protocol == IPPROTO_TCP) { /* the segment is not of the entry's connection: second_connection.h */
+	/*
+	 * The segment is for another server port than the entry's connection, so it belongs to a second connection
+	 * (second_connection.h).
+	 */
+	if (same_port && fnat->protocol == IPPROTO_TCP) {
 		fnat->drop_verdict = VERDICT_COLLISION;
 		return false;
 	}
 	same_port = same_port && lport_claim_same_port(fnat, conn_lport);
-	if (!same_port && !lport_alloc(fnat)) /* the client sends again */
+	if (!same_port && !lport_alloc(fnat)) /* the packet is dropped, and the client retransmits it */
 		return false;
 	lport = TABLE_AT(local_ports, fnat->lport_slot);
 	if (!lport)
@@ -111,7 +140,10 @@ static __always_inline bool lport_assign(struct fnat_request *fnat, struct conn_
 	return true;
 }
 
-/* Is this port the flow's, at this server? Sets its place. */
+/*
+ * Returns whether the port in `conn_lport` is still assigned to this flow at this server and server port. Sets
+ * fnat->lport_slot in either case.
+ */
 static __always_inline bool lport_matches_request(struct fnat_request *fnat,
 						  const struct conn_lport *conn_lport)
 {
@@ -126,8 +158,11 @@ static __always_inline bool lport_matches_request(struct fnat_request *fnat,
 }
 
 /*
- * A SYN that is no copy of the client's first one may be a stray one, or follow an end that has not passed here. Only
- * the server's answer tells which: synproxy_detect_missed_close(). The SYN may overwrite `first_seq`, so that number is saved.
+ * Handles a SYN with a new sequence number on a connection that the SYN proxy has opened.
+ *
+ * The SYN may be a stray one, or the client may have reconnected after a close that this director has not seen. Only
+ * the server's response shows which (synproxy_detect_missed_close()). The SYN may overwrite `first_seq`, so the
+ * original number is saved for that comparison.
  */
 static __always_inline void synproxy_on_other_syn(struct local_port *lport,
 						  struct synproxy_port *proxy,
@@ -138,9 +173,12 @@ static __always_inline void synproxy_on_other_syn(struct local_port *lport,
 }
 
 /*
- * A client that opens a connection once more from the same port goes on above the numbers of the last one. Anybody can
- * forge a reset and a SYN, so the numbers stay until the server has ended the old connection, or accepts the new one
- * (synproxy_reopen).
+ * Handles a SYN of a flow that already has a local port. A client that reconnects from the same port keeps its local
+ * port, and continues above the sequence numbers of its previous connection.
+ *
+ * Anybody can forge a reset and a SYN, so the client's packets alone must not disturb a live connection. The port
+ * starts over only if the server has closed the old connection, the client has returned a valid SYN cookie, or the SYN
+ * proxy has not yet connected. Otherwise the offsets stay until the server accepts the new SYN (synproxy_reopen()).
  */
 static __always_inline void lport_restart_on_syn(struct fnat_request *fnat, struct conn_ref *ref)
 {
@@ -161,14 +199,21 @@ static __always_inline void lport_restart_on_syn(struct fnat_request *fnat, stru
 		lport_begin_conn(lport, fnat);
 	} else {
 		fnat->addr_flags |= lport_slow_path_flag(lport, fnat->real_idx);
-		/* Only if it changes: the server's SYN-ACK may set other bits at this moment. */
+		/*
+		 * Write only if the bit changes, because another CPU may be setting other bits of this word for the
+		 * server's SYN-ACK.
+		 */
 		if (fnat->addr_flags & LPORT_SLOW_PATH && !lport->slow_path)
 			lport_set_slow_path(lport, true);
 	}
 	conn_lport_write(ref->conn_lport, fnat->port, fnat->addr_flags, ref->owner_tag);
 }
 
-/* Once the server has heard of its client by TOA, only packets with unusual options need more than others. */
+/*
+ * Clears LPORT_SLOW_PATH once the server has received the client's address by TOA, if the connection has no offsets.
+ * The method stays in the flags, so that the fast path still leaves segments with unusual options to the slow path,
+ * which erases a forged TOA.
+ */
 static __always_inline void lport_try_enter_fast_path(struct fnat_request *fnat,
 						      struct conn_ref *ref)
 {
@@ -184,7 +229,10 @@ static __always_inline void lport_try_enter_fast_path(struct fnat_request *fnat,
 			 ref->owner_tag);
 }
 
-/* After a FIN or reset the server's socket may be gone, and a segment could open another one: server_cookie.h */
+/*
+ * Sets LPORT_SLOW_PATH again after a FIN or reset. The server's socket may then be gone, and a segment without TOA
+ * could open a new socket (server_cookie.h).
+ */
 static __always_inline void lport_try_leave_fast_path(struct fnat_request *fnat,
 						      struct conn_ref *ref)
 {
@@ -198,7 +246,10 @@ static __always_inline void lport_try_leave_fast_path(struct fnat_request *fnat,
 	conn_lport_write(ref->conn_lport, fnat->port, fnat->addr_flags, ref->owner_tag);
 }
 
-/* The local address and port of what goes out; 0: it has none. */
+/*
+ * Finds the request's local address and port, or assigns new ones, under the flow's lock. Returns 1 with the result in
+ * fnat->addr_flags, fnat->port and fnat->lport_slot. Returns 0 with the reason in fnat->drop_verdict.
+ */
 __noinline int lport_find_or_assign(struct fnat_request *fnat)
 {
 	struct conn_lport conn_lport;
@@ -216,7 +267,8 @@ __noinline int lport_find_or_assign(struct fnat_request *fnat)
 	if (conn_find_ref(&fnat->flow, &ref)) {
 		conn_lport = conn_lport_read(ref.conn_lport);
 		if (unlikely((READ_ONCE(ref.conn->meta) & REAL_MASK) != fnat->real_idx)) {
-			fnat->drop_verdict = VERDICT_CONTENDED; /* another processor has moved it: redispatch_reply.h */
+			/* Another CPU has moved the entry to another server (redispatch_reply.h). */
+			fnat->drop_verdict = VERDICT_CONTENDED;
 		} else if (conn_lport.owner_tag == ref.owner_tag &&
 			   lport_matches_request(fnat, &conn_lport)) {
 			fnat->port = conn_lport.port;

@@ -1,9 +1,17 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * lport_lookup: recognises a server's reply to a local port of full NAT.
+ * lport_lookup: recognizes a full-NAT server's reply, and finds the record of its local port.
  *
- * in:       source and destination of a packet
- * out:      the port's record
+ * With full NAT, a server replies to a local address and port of the director, and the packet does not mention the
+ * client. The reply's addresses, ports and protocol select one slot of the table `local_ports`, whose record names the
+ * client and its connection. The fast path (hooks/fast_fnat.h) and PROGRAM_FNAT_REPLY (fnat.h) call
+ * lport_lookup_reply() for packets that match no service.
+ *
+ * A local address may also be the VIP of a service with many ports, such as FTP. A reply then matches that service, so
+ * pipeline.h first calls lport_is_reply4() or lport_is_reply6() to keep the reply from being scheduled as a request.
+ *
+ * in:       a packet's source and destination
+ * out:      the port's record (struct local_port)
  * maps:     local_ports, local_addresses, reals (read)
  * verdicts: none
  */
@@ -13,7 +21,13 @@
 #include "lport_alloc.h"
 #include "../packet/headers.h"
 
-/* Whose port is the packet's destination? */
+/*
+ * Returns the record of the local port to which the packet is a reply, or NULL.
+ *
+ * Different servers and local addresses can map to the same slot, so the port and both addresses are compared. A record
+ * that another CPU is reassigning (KEY_LOCK) is ignored. No lock is taken, so a caller that reads the client must then
+ * check the key again (lport_recheck_key()).
+ */
 static __always_inline struct local_port *lport_lookup_reply(struct packet *pkt)
 {
 	struct address *local;
@@ -51,7 +65,10 @@ static __always_inline struct local_port *lport_lookup_reply(struct packet *pkt)
 	return real->address.word[0] == from && local->word[0] == to ? lport : NULL;
 }
 
-/* Is the packet of parsed_headers_scratch() such a reply? Ports stay with their last owner, so a SYN is always a request. */
+/*
+ * Returns whether the packet in parsed_headers_scratch() is a reply to a local port. A plain SYN always counts as a
+ * request, because a port's record remains after its connection has ended.
+ */
 static __always_inline bool lport_is_reply(CTX_TYPE *ctx, __u32 family)
 {
 	void *data = (void *)CTX_FIELD(ctx, data), *end = (void *)CTX_FIELD(ctx, data_end);
@@ -71,7 +88,7 @@ static __always_inline bool lport_is_reply(CTX_TYPE *ctx, __u32 family)
 	return lport_lookup_reply(&pkt);
 }
 
-/* Functions of their own: the stack of the stages has no room for more. */
+/* One global function per address family, because the slow path has no stack space to inline the lookup. */
 __noinline int lport_is_reply4(CTX_TYPE *ctx)
 {
 	return lport_is_reply(ctx, FAMILY_IPV4);

@@ -1,26 +1,34 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * lport_state: how far the connection on a local port has come, as far as that decides who may have the port.
+ * lport_state: the state machine that tracks a connection on a local port of full NAT, so that the port can be reused
+ * safely.
+ *
+ * Many clients use the same local port one after the other. The state decides when the next client may take the port
+ * (lport_alloc.h), and keeps that client from receiving its predecessor's data. The full-NAT programs (fnat.h) pass in
+ * the segments of both sides on the slow path. The fast path calls only lport_admit_fast_reply() and the getters. The
+ * state is stored in struct local_port, and only this file writes those fields.
  *
  * in:       the segments of both sides that open and close a connection
- * out:      whether a server's segment is for the port's present client; whether both sides have finished
+ * out:      whether a server's segment is meant for the port's current client; whether both sides have finished
  * maps:     local_ports (read, write)
  * verdicts: none
  *
- *   any           -> UNANSWERED  lport_set_client(): a flow gets the port
- *   any           -> OPEN        lport_import(): it comes from another plane
- *   UNANSWERED    -> OPEN        the server's SYN-ACK for this client's SYN; UDP: its first datagram
- *   OPEN          -> CLOSING     the server sends a FIN, or acknowledges the client's
- *   OPEN, CLOSING -> FINISHED    each side has acknowledged the other's FIN, or the server has sent a reset
- *   CLOSING, FINISHED -> OPEN    a SYN-ACK: the same client has connected again
+ *   any               -> UNANSWERED  lport_set_client(): a flow gets the port
+ *   any               -> OPEN        lport_import(): the port is copied from another data plane
+ *   UNANSWERED        -> OPEN        the server's SYN-ACK for this client's SYN; with UDP, the first reply
+ *   OPEN              -> CLOSING     the server sends a FIN, or acknowledges the client's FIN
+ *   OPEN, CLOSING     -> FINISHED    each side has acknowledged the other's FIN, or the server has sent a reset
+ *   CLOSING, FINISHED -> OPEN        a SYN-ACK, because the same client has reconnected
  *
- * Anybody can forge a client's FIN or reset, so these change no state. Who has sent one is in `close_info`, a word of its
- * own, which the client's processor can write while the server's writes the phase.
+ * A server can keep a connection for longer than the director does, and send data on it after the port has gone to
+ * another client. The server has only one connection per port, so its SYN-ACK proves that the old connection is gone.
+ * In UNANSWERED, the server's data is therefore dropped.
  *
- * A server can keep a connection longer than we do, and send on it after its port has gone to another client. It has
- * only one connection per port, so its SYN-ACK proves that the old one is gone. No data passes before that.
+ * Anybody can forge a client's FIN or reset, so these do not change the state. They are only recorded in `close_info`.
+ * That is a separate word from `phase`, which encodes the state, so that the CPU that handles requests can write one
+ * while the CPU that handles replies writes the other.
  *
- * Two processors may update the phase at once. A lost update only delays the reuse of the port.
+ * Two CPUs may still update `phase` at the same time. A lost update only delays the reuse of the port.
  */
 #ifndef SLUICE_LPORT_STATE_H
 #define SLUICE_LPORT_STATE_H
@@ -35,25 +43,33 @@ enum lport_state {
 	LPORT_FINISHED,
 };
 
+/*
+ * The bits of `phase`, which is 0 in LPORT_OPEN. This bit is set until the server responds to the port's current
+ * client.
+ */
 #define PHASE_UNANSWERED 0x8000
+/* Set when the server has sent a FIN. */
 #define PHASE_SERVER_FIN 0x4000
-#define PHASE_SERVER_DONE 0x2000 /* the client has acknowledged the server's FIN */
-#define PHASE_CLIENT_DONE 0x1000 /* and the server the client's */
+#define PHASE_SERVER_DONE 0x2000 /* set when the client has acknowledged the server's FIN */
+#define PHASE_CLIENT_DONE 0x1000 /* set when the server has acknowledged the client's FIN */
 #define PHASE_FINISHED (PHASE_SERVER_DONE | PHASE_CLIENT_DONE)
 /*
- * Twelve bits of a sequence number, as the server counts. With PHASE_UNANSWERED the highest ones of the client's SYN;
- * with PHASE_SERVER_FIN the lowest ones of what acknowledges that FIN.
+ * Twelve bits of a sequence number, as the server sees it. With PHASE_UNANSWERED, they are the highest bits of the
+ * client's SYN. With PHASE_SERVER_FIN, they are the lowest bits of the number that acknowledges the server's FIN.
  */
 #define PHASE_SEQ_MASK 0x0fff
 #define PHASE_SYN_SHIFT 20
 
-/* The lowest bit of `close_info`. The others: about what the server expects after the client's FIN or reset; 0: none came. */
+/*
+ * The lowest bit of `close_info`, set when the server has sent a FIN or reset. The other 31 bits are the sequence
+ * number that follows the client's FIN or reset, as the server sees it, or 0 if the client has sent neither.
+ */
 #define CLOSED_BY_SERVER 0x01U
 
-/* Jiffies for which servers remember a closed connection: a minute. */
+/* The time for which a server keeps a closed connection in TIME_WAIT, in jiffies: one minute. */
 #define LPORT_TIME_WAIT (120 * config.half_second)
 
-/* Jiffies in the 16 bits that a local_port has for them. */
+/* `last_event` has only 16 bits, so it counts in steps of 256 jiffies. */
 #define LPORT_TIME_SHIFT 8
 
 static __always_inline __u16 lport_time(__u32 now)
@@ -61,7 +77,10 @@ static __always_inline __u16 lport_time(__u32 now)
 	return now >> LPORT_TIME_SHIFT;
 }
 
-/* Jiffies since the port was given, or its client closed. */
+/*
+ * Returns the jiffies since the port was assigned, the server's SYN cookie was stored, or the client closed, whichever
+ * came last.
+ */
 static __always_inline __u32 lport_age(const struct local_port *lport, __u32 now)
 {
 	return (__u32)(__u16)(lport_time(now) - lport->last_event) << LPORT_TIME_SHIFT;
@@ -83,7 +102,7 @@ static __always_inline bool lport_has_server_fin(const struct local_port *lport)
 	return lport->phase & PHASE_SERVER_FIN;
 }
 
-/* Has either side sent a FIN or reset? */
+/* Returns whether either side has sent a FIN or reset. */
 static __always_inline bool lport_either_closed(const struct local_port *lport)
 {
 	return lport->close_info != 0;
@@ -99,14 +118,17 @@ static __always_inline bool lport_server_closed(const struct local_port *lport)
 	return lport->close_info & CLOSED_BY_SERVER;
 }
 
-/* Takes the port from the flow `previous_key` for the flow `key`. Replies ignore it until lport_publish(). 0: it has changed. */
+/*
+ * Locks the port for the flow `key`, if it still belongs to the flow `previous_key`. Returns true, or false if another
+ * CPU has taken it. Replies ignore the port until lport_publish().
+ */
 static __always_inline bool lport_lock(struct local_port *lport, __u64 previous_key, __u64 key)
 {
 	return __sync_val_compare_and_swap(&lport->key, previous_key, key | KEY_LOCK) ==
 	       previous_key;
 }
 
-/* Which port of which server a locked slot stands for. */
+/* Records which server, server port, local address and local port a locked slot stands for. */
 static __always_inline void lport_bind(struct local_port *lport, __u32 real_idx, __u16 server_port,
 				       __u8 protocol, __u16 addr_idx, __u16 port)
 {
@@ -122,7 +144,10 @@ static __always_inline void lport_touch(struct local_port *lport, __u32 now)
 	lport->last_event = lport_time(now);
 }
 
-/* A locked port gets its client. lport_in_time_wait() comes first, as it needs the last connection's age. */
+/*
+ * Gives a locked port its new client, and enters UNANSWERED. This resets the port's age, so the caller must call
+ * lport_in_time_wait() first.
+ */
 static __always_inline void lport_set_client(struct local_port *lport, const struct flow *flow)
 {
 	lport->client = flow->client;
@@ -132,7 +157,10 @@ static __always_inline void lport_set_client(struct local_port *lport, const str
 	lport->phase = PHASE_UNANSWERED;
 }
 
-/* The same with a connection of another plane, which may have seen the SYN-ACK. */
+/*
+ * Like lport_set_client(), for a connection that is copied from another data plane. The port enters OPEN, because that
+ * plane may have seen the SYN-ACK.
+ */
 static __always_inline void lport_import(struct local_port *lport, const struct address *client,
 					 __u32 last_seen, __u32 close_info)
 {
@@ -142,6 +170,7 @@ static __always_inline void lport_import(struct local_port *lport, const struct 
 	lport->close_info = close_info;
 }
 
+/* Unlocks the port, which makes all earlier writes to it visible to replies. */
 static __always_inline void lport_publish(struct local_port *lport, __u64 key)
 {
 	STORE_RELEASE(lport->key, key);
@@ -165,21 +194,21 @@ static __always_inline bool lport_has_deltas(const struct local_port *lport)
 	return (lport->seq_delta | lport->tsval_delta | lport->reply_seq_delta) != 0;
 }
 
-/* What has to be added to a number that counts upwards and begins again at 0, to be above another one. */
+/* Returns the offset that makes `value` greater than `last` in wraparound arithmetic, or 0 if it is greater already. */
 static __always_inline __u32 seq_delta_to_exceed(__u32 value, __u32 last)
 {
 	return (__s32)(value - last) > 0 ? 0 : last - value + 1;
 }
 
-/* May the server still remember the last connection on this port? */
+/* Returns whether the server may still have the port's previous connection in TIME_WAIT. */
 static __always_inline bool lport_in_time_wait(const struct local_port *lport, __u32 now)
 {
 	return lport_age(lport, now) < LPORT_TIME_WAIT && lport_client_closed(lport);
 }
 
 /*
- * A connection begins with this sequence number and timestamp. A server that remembers the last one takes it only if
- * it goes on above that one's numbers (RFC 6191).
+ * Chooses the offsets for a new connection whose SYN has this sequence number and timestamp. A server that has the
+ * previous connection in TIME_WAIT accepts the SYN only if its numbers are above those of that connection (RFC 6191).
  */
 static __always_inline void lport_continue_sequence(struct local_port *lport, __u32 syn_seq,
 						    __u32 tsval)
@@ -194,7 +223,10 @@ static __always_inline void lport_clear_close_info(struct local_port *lport)
 	lport->close_info = 0;
 }
 
-/* The client's FIN or reset. next_seq: the number after it, as the server counts. */
+/*
+ * Records the client's FIN or reset. `next_seq` is the sequence number that follows it, as the server sees it. The
+ * stored number is never 0, because 0 means that the client has not closed.
+ */
 static __always_inline void lport_on_client_close(struct local_port *lport, __u32 next_seq,
 						  __u32 now)
 {
@@ -208,34 +240,46 @@ static __always_inline void lport_on_server_close(struct local_port *lport)
 	lport->close_info |= CLOSED_BY_SERVER;
 }
 
-/* The server has accepted the SYN proxy's SYN. That SYN-ACK does not come to lport_admit_reply(). */
+/*
+ * Enters OPEN when the server has accepted the SYN proxy's SYN. That SYN-ACK does not pass through lport_admit_reply().
+ */
 static __always_inline void lport_on_synproxy_accepted(struct local_port *lport)
 {
 	lport->phase = 0;
 }
 
+/* Returns the TCP header at the frame offset `l4`, or NULL if the frame is too short. */
 static __always_inline struct tcphdr *tcp_header_at(CTX_TYPE *ctx, __u32 l4)
 {
 	void *data = (void *)(long)ctx->data, *end = (void *)(long)ctx->data_end;
 	struct tcphdr *tcp;
 
-	OPTIMIZER_HIDE_VAR(data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(data); /* otherwise clang spills only 32 bits of the pointer to the stack */
 	OPTIMIZER_HIDE_VAR(end);
 	tcp = data + (l4 & 0x1ff);
 	return (void *)(tcp + 1) <= end ? tcp : NULL;
 }
 
-/* A client's SYN goes to the server with about this sequence number. */
+/*
+ * Records the top 12 bits of the sequence number with which the client's SYN reaches the server, for
+ * lport_synack_matches().
+ */
 static __always_inline void lport_on_client_syn(struct local_port *lport, __u32 seq)
 {
 	__u32 phase = READ_ONCE(lport->phase), next = PHASE_UNANSWERED | seq >> PHASE_SYN_SHIFT;
 
-	/* A retransmission writes nothing: it could undo the server's answer, after which no data would pass. */
+	/*
+	 * A retransmitted SYN must not write. Its write could race with the SYN-ACK and restore UNANSWERED, after which
+	 * no data would pass.
+	 */
 	if (phase & PHASE_UNANSWERED && phase != next)
 		WRITE_ONCE(lport->phase, next);
 }
 
-/* Any other segment of the client, with its own numbers. */
+/*
+ * Sets PHASE_SERVER_DONE if a client's segment acknowledges the server's FIN. The segment still has the client's
+ * numbers. Always returns 0.
+ */
 __noinline int lport_on_client_ack(CTX_TYPE *ctx, struct local_port *lport, __u32 l4)
 {
 	struct tcphdr *tcp = tcp_header_at(ctx, l4);
@@ -247,27 +291,39 @@ __noinline int lport_on_client_ack(CTX_TYPE *ctx, struct local_port *lport, __u3
 	return 0;
 }
 
-/* Is it the answer to this client's SYN, and no late one to the client before? A SYN may have data. */
+/*
+ * Returns whether the segment is the SYN-ACK for this client's SYN, and not a late one for the previous client. The top
+ * 12 bits of the numbers may differ by one, because the SYN-ACK also acknowledges any data in the SYN.
+ */
 static __always_inline bool lport_synack_matches(const struct tcphdr *tcp, __u32 phase)
 {
 	return tcp->syn && tcp->ack &&
 	       (((bpf_ntohl(tcp->ack_seq) >> PHASE_SYN_SHIFT) - phase + 1) & PHASE_SEQ_MASK) <= 2;
 }
 
-/* The server's number for the client's first byte, or the PROXY protocol's before it. */
+/*
+ * Returns the sequence number at which the stream starts for the server: that of the PROXY header if there is one, or
+ * else that of the client's first byte.
+ */
 static __always_inline __u32 lport_server_first_seq(struct local_port *lport)
 {
 	return lport->first_seq + lport->seq_delta - lport->header_len;
 }
 
-/* The SYN proxy's client is connected, and would accept a reset that refuses another SYN. */
+/*
+ * Returns whether a reset refuses a SYN other than the SYN proxy's current one. Such a reset must be dropped, because
+ * the proxy's client is already connected and would accept it.
+ */
 static __always_inline bool lport_is_stale_reset(struct local_port *lport, const struct tcphdr *tcp)
 {
 	return lport->proxied && tcp->rst &&
 	       (!tcp->ack || bpf_ntohl(tcp->ack_seq) != lport_server_first_seq(lport));
 }
 
-/* The phase after a segment of the server's connection with this client. */
+/*
+ * Returns the new `phase` after a server's segment with `bytes` bytes of payload. The segment must belong to the
+ * current client's connection.
+ */
 static __always_inline __u32 lport_next_phase(const struct local_port *lport, __u32 phase,
 					      const struct tcphdr *tcp, __u32 bytes)
 {
@@ -284,8 +340,11 @@ static __always_inline __u32 lport_next_phase(const struct local_port *lport, __
 }
 
 /*
- * Follows the server's packet, that of parsed_headers_scratch(). 0: it may have data of an earlier connection. Segments without
- * data pass, as the client's reset to them ends that connection (RFC 9293, 3.5.1).
+ * Updates the state from the server's packet in parsed_headers_scratch(). Returns 1 if the packet may be forwarded, or
+ * 0 if it may carry data of an earlier connection.
+ *
+ * In UNANSWERED, segments without data pass. The client responds to them with a reset, which ends the old connection at
+ * the server (RFC 9293, 3.5.1).
  */
 __noinline int lport_admit_reply(CTX_TYPE *ctx, struct local_port *lport)
 {
@@ -309,7 +368,10 @@ __noinline int lport_admit_reply(CTX_TYPE *ctx, struct local_port *lport)
 	return 1;
 }
 
-/* The same for the fast path, which has no segments that open or close; 0: leave it to the stages. */
+/*
+ * The fast path's version of lport_admit_reply(), for packets without SYN, FIN or RST. The first UDP reply enters OPEN.
+ * Returns 0 to leave a TCP segment in UNANSWERED to the slow path, and otherwise 1.
+ */
 static __always_inline int lport_admit_fast_reply(struct local_port *lport)
 {
 	if (likely(!(READ_ONCE(lport->phase) & PHASE_UNANSWERED)))

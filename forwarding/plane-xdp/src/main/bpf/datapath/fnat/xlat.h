@@ -1,16 +1,25 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * xlat: full NAT between a client and a server of different families (RFC 7915).
+ * xlat: translates a full-NAT packet between IPv4 and IPv6 (NAT46 and NAT64, RFC 7915).
  *
- * in:       a TCP segment or UDP datagram whose hops, MACs and numbers are done; its new ends
- * out:      the IP header of the other family, by how much the checksum above it changes
+ * With full NAT, a service and its servers may have different address families. For example, an IPv6 client can reach
+ * an IPv4 server, and each packet then needs an IP header of the other family. The full-NAT programs use this file on
+ * the slow path, as the last rewrite of a request or reply. They store the new addresses and ports in xlat_scratch()
+ * (fnat.h), and xlat_prepare() builds the new header there. The hook (hooks/xdp_fnat.h, hooks/tc_fnat.h) resizes the
+ * packet, copies the header in, and updates the checksum. xlat_icmp.h translates ICMP errors.
+ *
+ * in:       a TCP segment or UDP datagram whose TTL, MAC addresses and TCP numbers are final; its new addresses and
+ *           ports
+ * out:      the IP header of the other family; the differences for the TCP or UDP checksum
  * maps:     scratch
  * verdicts: no_route, too_big, ttl_expired, ipsec
  *
- * NAT has written as much of the server's address as the old header has room for, and its checksum fits that.
- * Checksums cover the same length and protocol in both families, so only addresses and ports count. The MSS stays:
- * it is about payload, and each end announces what fits its own header. Packets with options
- * and fragments are not translated.
+ * Before a request arrives here, plain NAT has written as much of the server's address as fits into the old header, and
+ * has updated the checksum to match. The checksum covers the same length and protocol in both families, so only the
+ * addresses and ports change it.
+ *
+ * The MSS is not changed, because it counts only payload, and each end announces a value that fits its own header.
+ * Fragments, and packets with IP options or extension headers, are not translated.
  */
 #ifndef SLUICE_XLAT_H
 #define SLUICE_XLAT_H
@@ -18,30 +27,40 @@
 #include "../packet/ipsec.h"
 #include "../packet/rewrite.h"
 
+/* The number of bytes by which an IPv6 header is longer than an IPv4 header. */
 #define XLAT_HEADER_GROWTH 20
 #define IPV6_MIN_MTU 1280
 
-/* RFC 7915, 5.1: shorter packets may be fragmented on their way. */
+/*
+ * A translated IPv4 packet of up to this many bytes is sent without DF, so that routers may fragment it (RFC 7915,
+ * 5.1).
+ */
 #define XLAT_DF_THRESHOLD 1260
 
+/* The per-CPU working memory of one translation. */
 struct xlat {
-	/* in */
+	/* Input, written by the caller: the packet's new addresses and ports, in network byte order. */
 	struct address source;
 	struct address destination;
 	__u16 source_port;
 	__u16 destination_port;
-	__u32 family; /* that the packet gets */
-	/* out */
+	__u32 family; /* the family to translate to */
+	/* Output, written by xlat_prepare() and xlat_route_to_client(). */
 	__u32 protocol;
+	/* The device of the route to the client. */
 	__u32 ifindex;
-	__u64 addr_csum_diff; /* change of their sum */
+	/* the unfolded checksum difference of the addresses; the next field has that of the ports */
+	__u64 addr_csum_diff;
 	__u64 port_csum_diff;
+	/* The frame's destination and source MAC addresses. */
 	__u32 macs[3];
+	/* The route's MTU converted to the server's family, for an ICMP error to the server. */
 	__u32 mtu;
+	/* The new header. Only the one for `family` is valid. */
 	struct iphdr ip;
 	struct ipv6hdr ip6;
-	__u32 error[24]; /* of xlat_icmp.h: a whole packet */
-	__u32 header_reserve;	 /* for it: so much shorter than the way allows */
+	__u32 error[24]; /* a complete ICMP error with its IP header, written by xlat_icmp.h */
+	__u32 header_reserve;	 /* input for xlat_icmp.h: bytes to subtract from the MTU for a PROXY header or TOA */
 };
 
 static __always_inline struct xlat *xlat_scratch(void)
@@ -49,6 +68,7 @@ static __always_inline struct xlat *xlat_scratch(void)
 	return SCRATCH(SCRATCH_XLAT, struct xlat);
 }
 
+/* Builds xlat->ip6 from an IPv4 header. Returns false if the packet has IP options or is a fragment. */
 static __always_inline bool xlat_build_ipv6(struct xlat *xlat, struct iphdr *ip)
 {
 	if (ip->ihl != 5 || ip->frag_off & bpf_htons(IP_MORE_FRAGMENTS_OR_OFFSET))
@@ -65,6 +85,7 @@ static __always_inline bool xlat_build_ipv6(struct xlat *xlat, struct iphdr *ip)
 	return true;
 }
 
+/* Builds xlat->ip, including its checksum, from an IPv6 header. Always returns true. */
 static __always_inline bool xlat_build_ipv4(struct xlat *xlat, struct ipv6hdr *ip)
 {
 	__u32 bytes = bpf_ntohs(ip->payload_len) + sizeof(struct iphdr);
@@ -96,7 +117,10 @@ static __always_inline bool xlat_build_ipv4(struct xlat *xlat, struct ipv6hdr *i
 	return true;
 }
 
-/* Makes the new header, and sets the ports. 0: the packet cannot be translated. */
+/*
+ * Builds the new IP header in xlat_scratch(), saves the frame's MAC addresses there, and writes the new ports into the
+ * packet. Returns 1, or 0 if the packet cannot be translated.
+ */
 __noinline int xlat_prepare(CTX_TYPE *ctx)
 {
 	struct xlat *xlat = xlat_scratch();
@@ -104,7 +128,7 @@ __noinline int xlat_prepare(CTX_TYPE *ctx)
 	void *ip = data + sizeof(struct ethhdr);
 	__u16 *ports;
 
-	OPTIMIZER_HIDE_VAR(data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(data); /* otherwise clang spills only 32 bits of the pointer to the stack */
 	OPTIMIZER_HIDE_VAR(end);
 	ip = data + sizeof(struct ethhdr);
 	if (!xlat || ip + sizeof(struct iphdr) + sizeof(struct udphdr) > end)
@@ -130,8 +154,11 @@ __noinline int xlat_prepare(CTX_TYPE *ctx)
 }
 
 /*
- * The route to a client of the other family: VERDICT_REPLY, VERDICT_NEIGHBOUR, or why there is none. bytes: of the
- * longest packet as it is. mtu: what the server may send.
+ * Looks up the route to a client of the other family, and stores its device, MAC addresses and MTU in xlat_scratch().
+ * `bytes` is the packet's length before the translation, or for a GSO frame that of its largest segment.
+ *
+ * Returns VERDICT_REPLY, VERDICT_NEIGHBOUR if the next hop's MAC address is unknown, or the verdict with which the
+ * packet is dropped.
  */
 __noinline int xlat_route_to_client(CTX_TYPE *ctx, __u32 ingress, __u32 bytes)
 {

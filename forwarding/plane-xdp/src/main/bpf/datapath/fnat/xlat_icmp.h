@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * xlat_icmp: ICMP errors for an end of the other family (RFC 7915, 4.2 and 5.2).
+ * xlat_icmp: translates ICMP errors between IPv4 and IPv6 (RFC 7915, 4.2 and 5.2).
  *
- * in:       an error; in xlat_scratch() both ends of the packet that it is about, as its receiver knows them
- * out:      another error, which quotes as much as ICMP asks for: the IP header and 8 bytes
+ * If the client and the server of a full-NAT connection have different address families, an error from one side is
+ * useless to the other. For example, an IPv4 router's "fragmentation needed" must reach an IPv6 client as "packet too
+ * big", with an MTU that is 20 bytes larger. This file builds a completely new error in xlat_scratch(), and the hook
+ * replaces the packet with it. fnat_icmp.h calls it from the ICMP programs of both hooks.
+ *
+ * in:       an ICMP error; in xlat_scratch(), the addresses and ports of its connection as the receiver knows them
+ * out:      an error of the other family, which quotes the minimum that ICMP requires: the IP header and 8 bytes
  * maps:     scratch
  * verdicts: none
  *
- * The sender has no address in the other family. So the error comes from the end that the receiver speaks to.
+ * The router that sent the error has no address in the other family. The new error therefore comes from the address
+ * that the receiver is connected to: the VIP for a client, and the local address for a server.
  */
 #ifndef SLUICE_XLAT_ICMP_H
 #define SLUICE_XLAT_ICMP_H
@@ -16,7 +22,7 @@
 #include "xlat.h"
 #include "../packet/tcp_adjust.h"
 
-/* Type and code, as they lie in the packet; 0: there is none for it. */
+/* Returns the ICMPv6 type | code << 8 for an ICMPv4 error, or 0 if the error has no equivalent. */
 static __always_inline __u32 xlat_icmp_type_to_v6(struct icmp_header *icmp)
 {
 	__u32 code = icmp->code;
@@ -32,6 +38,7 @@ static __always_inline __u32 xlat_icmp_type_to_v6(struct icmp_header *icmp)
 	return code == 9 || code == 10 || code == 13 ? 1 | 1 << 8 : 1;
 }
 
+/* Returns the ICMPv4 type | code << 8 for an ICMPv6 error, or 0 if the error has no equivalent. */
 static __always_inline __u32 xlat_icmp_type_to_v4(struct icmp_header *icmp)
 {
 	__u32 code = icmp->code;
@@ -45,7 +52,11 @@ static __always_inline __u32 xlat_icmp_type_to_v4(struct icmp_header *icmp)
 	return ICMP_DEST_UNREACH | (code == 4 ? 3 : code == 1 ? 10 : 1) << 8;
 }
 
-/* What follows type and code: the longest packet, where the error is about that. */
+/*
+ * Returns the second word of the new ICMP header, in network byte order. For "packet too big" and "fragmentation
+ * needed", that is the MTU, adjusted for the other IP header and reduced by `header_reserve`. For all other errors it
+ * is 0.
+ */
 static __always_inline __u32 xlat_icmp_mtu(struct icmp_header *icmp, __u32 type, __u32 ipv6,
 					   __u32 header_reserve)
 {
@@ -85,7 +96,11 @@ static __always_inline void xlat_write_ipv6_header(__u32 *to, __u32 bytes, __u32
 	*(struct address *)(to + 6) = *destination;
 }
 
-/* Makes the error. seq_word: what follows the ports. 0: there is none in the other family. */
+/*
+ * Builds the new error in xlat->error: the IP header, the ICMP header, and a reconstructed quote. `seq_word` is the
+ * four bytes that follow the quoted ports, which for TCP are the sequence number. Returns true, or false if the error
+ * has no equivalent in the other family.
+ */
 static __always_inline bool xlat_icmp_build(struct xlat *xlat, struct icmp_header *icmp,
 					    __u32 protocol, __u32 seq_word)
 {
@@ -120,7 +135,10 @@ static __always_inline bool xlat_icmp_build(struct xlat *xlat, struct icmp_heade
 	return true;
 }
 
-/* The error in xlat_scratch(). seq_delta: as in fnat_icmp_adjust_quoted_seq(). 0: it is none for the other family. */
+/*
+ * Builds the ICMPv6 error for the ICMPv4 error in the packet. `seq_delta` is subtracted from a quoted TCP sequence
+ * number, as in fnat_icmp_adjust_quoted_seq(). Returns 1, or 0 if the error cannot be translated.
+ */
 __noinline int xlat_icmp_from_v4(CTX_TYPE *ctx, __u32 l3, __u32 seq_delta)
 {
 	struct xlat *xlat = xlat_scratch();
@@ -137,6 +155,7 @@ __noinline int xlat_icmp_from_v4(CTX_TYPE *ctx, __u32 l3, __u32 seq_delta)
 	return xlat_icmp_build(xlat, err.icmp, iflow->endpoint.protocol, seq_word);
 }
 
+/* Like xlat_icmp_from_v4(), but builds an ICMPv4 error from an ICMPv6 error. */
 __noinline int xlat_icmp_from_v6(CTX_TYPE *ctx, __u32 l3, __u32 seq_delta)
 {
 	struct xlat *xlat = xlat_scratch();
@@ -153,7 +172,10 @@ __noinline int xlat_icmp_from_v6(CTX_TYPE *ctx, __u32 l3, __u32 seq_delta)
 	return xlat_icmp_build(xlat, err.icmp, iflow->endpoint.protocol, seq_word);
 }
 
-/* Replaces the packet by that error, behind these MACs, or behind its own; 0: it could not be. */
+/*
+ * Replaces the packet with the error in xlat->error. Each hook defines this function. With `new_macs`, the frame gets
+ * the MAC addresses in xlat->macs, and otherwise it keeps its own. Returns 1 on success.
+ */
 int ctx_replace_with_xlat_error(CTX_TYPE *ctx, __u32 new_macs);
 
 #endif

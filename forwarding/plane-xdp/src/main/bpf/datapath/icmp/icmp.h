@@ -1,22 +1,30 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * icmp: forwards ICMP errors about the plane's connections.
+ * icmp: forwards ICMPv4 errors about load-balanced connections to the right server or client.
  *
- * in:       the hook's context; where the IP header begins
- * out:      the packet's bytes; how it is sent on
+ * An ICMP error quotes the start of the packet that caused it (RFC 792, RFC 1122 3.2.2), and is sent to that packet's
+ * source. For example, if a server's reply is too large for a link near the client, the router sends "fragmentation
+ * needed" to the VIP. The director must pass that error to the one server that has the connection, or path MTU
+ * discovery fails.
+ *
+ * The slow path of both hooks tail-calls PROGRAM_ICMP for ICMP packets, and that program calls icmp4_handle(). The
+ * function parses the error, has icmp_flow.h find the connection of the quoted packet, and rewrites the error. The hook
+ * then sends it.
+ *
+ * in:       the hook's context; the offset of the IP header
+ * out:      the rewritten packet; how to forward it (struct icmp_route)
  * maps:     those of icmp_flow; reals, services (read), traffic (counts)
- * verdicts: icmp (not an error, or of no connection: the stack's), truncated, removed, ttl_expired,
+ * verdicts: icmp (not an error, or about no known connection: left to the kernel), truncated, removed, ttl_expired,
  *           local, unresolved, neighbour, no_route, forwarded, reply
  *
- * An error quotes the head of the packet it is about (RFC 792, RFC 1122 3.2.2), and goes back to that
- * packet's source. Two kinds belong to us (docs/development/ipvs.md#icmp-errors):
- *   forward  the quoted packet went from the virtual address to a client: a router there, or the client,
- *            tells the server. Direct routing leaves all as it is but the frame header and the time
- *            to live; NAT makes it an error to the server about the server's packet.
- *   back     the quoted packet went from a client to a NAT server: the server, or a router before it,
- *            tells the client. It becomes an error from the virtual address about the client's packet.
- * Unlike IPVS the quoted TCP or UDP checksum is translated, too, where it is quoted.
- * icmp_flow.h finds the connection.
+ * Two kinds of errors are forwarded (docs/development/ipvs.md#icmp-errors):
+ *   - To the server. The quoted packet went from the VIP to a client, and the error comes from that client or from a
+ *     router. Direct routing changes only the MAC addresses and the TTL. NAT also replaces the VIP with the server,
+ *     both as the error's destination and in the quote.
+ *   - To the client. The quoted packet went from a client to a NAT server, and the error comes from that server or from
+ *     a router in front of it. The VIP becomes the error's source, and replaces the server in the quote.
+ *
+ * Unlike IPVS, this code also updates the quoted TCP or UDP checksum, if the quote includes it.
  */
 #ifndef SLUICE_ICMP_H
 #define SLUICE_ICMP_H
@@ -24,15 +32,19 @@
 #include "icmp_flow.h"
 #include "../packet/rewrite.h"
 
-/* Room for the frame header, both IP headers with the longest options, ICMP, TCP up to its checksum. */
+/*
+ * The bytes that must be directly readable: the frame header, the outer IP header with maximum options, the ICMP
+ * header, the quoted IP header with maximum options, and a TCP header up to its checksum.
+ */
 #define ICMP4_ERROR_PULL_BYTES (22 + 60 + 8 + 60 + 18)
 
-/* RFC 792. linux/icmp.h needs the C library. */
+/* The error types of RFC 792. They are defined here, because linux/icmp.h needs the C library. */
 #define ICMP_DEST_UNREACH 3
 #define ICMP_SOURCE_QUENCH 4
 #define ICMP_TIME_EXCEEDED 11
 #define ICMP_PARAMETERPROB 12
 
+/* The header of ICMPv4 and ICMPv6. `rest` holds the MTU in "fragmentation needed" and "packet too big". */
 struct icmp_header {
 	__u8 type;
 	__u8 code;
@@ -41,9 +53,13 @@ struct icmp_header {
 };
 
 #define ICMP_BYTES sizeof(struct icmp_header)
-/* RFC 792 promises so many bytes of the quoted packet behind its IP header. */
+/* RFC 792 guarantees that an error quotes this many bytes after the quoted IP header. */
 #define ICMP_QUOTED_L4_BYTES 8
 
+/*
+ * Pointers into an ICMPv4 error, set by icmp4_load_error(). `ip` is the error's own header, and `quoted` is that of the
+ * quoted packet. ports[0] and ports[1] are the quoted source and destination ports.
+ */
 struct icmp4_error {
 	void *data;
 	void *data_end;
@@ -51,8 +67,10 @@ struct icmp4_error {
 	struct icmp_header *icmp;
 	struct iphdr *quoted;
 	__u16 *ports;
-	__u32 ports_offset; /* bytes from the IP header to the quoted ports */
+	__u32 ports_offset; /* bytes from the outer IP header to the quoted ports */
+	/* The total length of the error, in bytes. */
 	__u32 ip_bytes;
+	/* The connection's server, which the caller sets after the lookup. */
 	__u32 real_idx;
 	struct real *real;
 };
@@ -63,7 +81,10 @@ static __always_inline bool icmp4_is_error(__u8 type)
 	       type == ICMP_TIME_EXCEEDED || type == ICMP_PARAMETERPROB;
 }
 
-/* Points at the headers; VERDICT_CONTINUE when it is an error that quotes a TCP, UDP or SCTP packet's ports. */
+/*
+ * Sets the pointers in `err`. Returns VERDICT_CONTINUE if the packet is an error that quotes the ports of a TCP, UDP or
+ * SCTP packet. Otherwise returns VERDICT_ICMP or VERDICT_TRUNCATED, which leave the packet to the kernel.
+ */
 static __always_inline __u32 icmp4_parse_error(struct icmp4_error *err, __u32 l3)
 {
 	__u32 header_bytes, quoted_bytes;
@@ -86,7 +107,10 @@ static __always_inline __u32 icmp4_parse_error(struct icmp4_error *err, __u32 l3
 		return VERDICT_ICMP;
 	if (!proto_is_balanced(err->quoted->protocol))
 		return VERDICT_ICMP;
-	/* A later fragment has no ports; an error goes to the source of what it is about. */
+	/*
+	 * A quoted later fragment has no ports. A genuine error is addressed to the source of the packet that it
+	 * quotes.
+	 */
 	if (err->quoted->frag_off & bpf_htons(IP_OFFSET_BITS) ||
 	    err->quoted->saddr != err->ip->daddr)
 		return VERDICT_ICMP;
@@ -98,6 +122,7 @@ static __always_inline __u32 icmp4_parse_error(struct icmp4_error *err, __u32 l3
 	return VERDICT_CONTINUE;
 }
 
+/* Sets a 16-bit word, and updates the checksum that covers it. */
 static __always_inline void csum_set_word(__u16 *word, __u16 to, __u16 *check)
 {
 	*check = csum_replace2(*check, *word, to);
@@ -105,8 +130,8 @@ static __always_inline void csum_set_word(__u16 *word, __u16 to, __u16 *check)
 }
 
 /*
- * Another address and port in the quoted packet. Its IP header with its checksum always adds up to
- * the same, so only what lies behind it changes ICMP's checksum.
+ * Replaces one address and one port in the quoted packet, and updates all affected checksums. The quoted IP header and
+ * its own checksum always add up to the same value, so only the changes behind that header affect the ICMP checksum.
  */
 static __always_inline void icmp4_nat_quoted(struct icmp4_error *err, __be32 *address, __u16 *port,
 					     __be32 new_address, __u16 new_port)
@@ -117,7 +142,10 @@ static __always_inline void icmp4_nat_quoted(struct icmp4_error *err, __be32 *ad
 	__u16 sum;
 
 	err->quoted->check = csum_replace4(err->quoted->check, *address, new_address);
-	/* SCTP's is left: its tag is what endpoints look at (RFC 9260, 10). */
+	/*
+	 * The checksum of SCTP is left unchanged, because endpoints validate an error by its verification tag (RFC
+	 * 9260, 10).
+	 */
 	if (err->quoted->protocol != IPPROTO_SCTP &&
 	    err->ports_offset + check_offset + 2 <= err->ip_bytes &&
 	    (void *)(check + 1) <= err->data_end && !(udp && *check == 0)) {
@@ -139,7 +167,10 @@ static __always_inline void icmp4_count(struct icmp4_error *err, bool to_client)
 	}
 }
 
-/* To the server. */
+/*
+ * Rewrites an error for the connection's server by the server's forwarding method, and stores the outgoing device in
+ * `out`. Returns the verdict.
+ */
 static __always_inline __u32 icmp4_to_server(struct icmp4_error *err, struct icmp_route *out)
 {
 	struct real *real = err->real;
@@ -179,7 +210,10 @@ static __always_inline __u32 icmp4_to_server(struct icmp4_error *err, struct icm
 	return VERDICT_FORWARDED;
 }
 
-/* To the client, by the routing table. */
+/*
+ * Rewrites an error about a packet to a NAT server, so that it comes from the VIP in nat_lookup_scratch() and quotes
+ * that VIP. Looks up the route to the client in the kernel's routing table, and returns the verdict.
+ */
 static __always_inline __u32 icmp4_to_client(CTX_TYPE *ctx, struct icmp4_error *err,
 					     struct icmp_route *out)
 {
@@ -217,6 +251,7 @@ static __always_inline __u32 icmp4_to_client(CTX_TYPE *ctx, struct icmp4_error *
 	return VERDICT_REPLY;
 }
 
+/* Reads the packet's bounds from the context, and parses the error with icmp4_parse_error(). */
 static __always_inline __u32 icmp4_load_error(CTX_TYPE *ctx, struct icmp4_error *err, __u32 l3)
 {
 	err->data = (void *)(long)ctx->data;
@@ -227,7 +262,10 @@ static __always_inline __u32 icmp4_load_error(CTX_TYPE *ctx, struct icmp4_error 
 }
 
 /*
- * Reads the quoted packet. Functions of their own, as errors are rare; two, to keep the stack small.
+ * Parses the error, and stores the quoted packet's addresses and ports in icmp_flow_scratch(). Returns VERDICT_CONTINUE
+ * or the packet's verdict.
+ *
+ * Errors are rare, so this code is not inlined. Parsing and forwarding are two functions to keep the BPF stack small.
  */
 __noinline int icmp4_parse(CTX_TYPE *ctx, struct icmp_route *out)
 {
@@ -246,7 +284,10 @@ __noinline int icmp4_parse(CTX_TYPE *ctx, struct icmp_route *out)
 	return VERDICT_CONTINUE;
 }
 
-/* Translates the error and finds its route. */
+/*
+ * Rewrites and routes the error for the server and the direction that icmp_flow_lookup() has stored in `out`. Returns
+ * the verdict.
+ */
 __noinline int icmp4_forward(CTX_TYPE *ctx, struct icmp_route *out)
 {
 	struct icmp4_error err = {};
@@ -266,7 +307,7 @@ __noinline int icmp4_forward(CTX_TYPE *ctx, struct icmp_route *out)
 	return out->to_client ? icmp4_to_client(ctx, &err, out) : icmp4_to_server(&err, out);
 }
 
-/* The verdict of an ICMP packet. */
+/* The entry point for an ICMPv4 packet: parses it, finds its connection and rewrites it. Returns the verdict. */
 static __always_inline __u32 icmp4_handle(CTX_TYPE *ctx, struct icmp_route *out)
 {
 	__u32 verdict = icmp4_parse(ctx, out);

@@ -1,24 +1,38 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * icmp6: forwards ICMPv6 errors about the plane's connections: icmp.h for IPv6 (RFC 4443).
+ * icmp6: forwards ICMPv6 errors (RFC 4443) about load-balanced connections to the right server or client.
  *
- * in:       the hook's context; where the IPv6 header begins
- * out:      the packet's bytes; how it is sent on
+ * An error quotes the start of the packet that caused it, and is sent to that packet's source. A router's "packet too
+ * big" about a server's reply therefore arrives at the VIP, and the director must pass it to the server that has the
+ * connection. In the other direction, an error about a request to a NAT server is rewritten to come from the VIP, and
+ * is sent to the client. icmp.h does the same for IPv4, and describes both directions in detail.
+ *
+ * The slow path of both hooks tail-calls PROGRAM_ICMP6 for ICMPv6 packets, and that program calls icmp6_handle().
+ *
+ * in:       the hook's context; the offset of the IPv6 header
+ * out:      the rewritten packet; how to forward it (struct icmp_route)
  * maps:     those of icmp.h
  * verdicts: those of icmp.h
  *
- * ICMPv6's checksum covers both addresses of its own packet (RFC 4443, 2.3), so it takes part in every
- * change. Of a fragmented packet the first fragment's error counts, which routers send as well; a later one has
- * no ports. It, and errors behind extension headers, are left to the stack.
+ * Unlike in IPv4, the ICMPv6 checksum covers the error's own source and destination address (RFC 4443, 2.3), so every
+ * change has to update it.
+ *
+ * For a fragmented packet, the error about the first fragment is forwarded. An error about a later fragment quotes no
+ * ports and is left to the kernel, which is enough because routers report the first fragment too. Errors that have
+ * extension headers in front of the ICMPv6 header are also left to the kernel.
  */
 #ifndef SLUICE_ICMP6_H
 #define SLUICE_ICMP6_H
 
 #include "icmp.h"
 
-/* RFC 4443, 2.1: types below this are errors. */
+/* ICMPv6 types below this value are errors (RFC 4443, 2.1). */
 #define ICMP6_INFORMATIONAL 128
 
+/*
+ * Pointers into an ICMPv6 error, set by icmp6_load_error(). `ip` is the error's own header, and `quoted` is that of the
+ * quoted packet. ports[0] and ports[1] are the quoted source and destination ports.
+ */
 struct icmp6_error {
 	void *data;
 	void *data_end;
@@ -26,17 +40,24 @@ struct icmp6_error {
 	struct icmp_header *icmp;
 	struct ipv6hdr *quoted;
 	__u16 *ports;
-	__u32 ports_offset; /* bytes from the IP header to the quoted ports */
+	__u32 ports_offset; /* bytes from the outer IPv6 header to the quoted ports */
+	/* The total length of the error, in bytes. */
 	__u32 ip_bytes;
 };
 
-/* Header and ICMP's before the quoted packet. */
+/* The offset of the quoted packet: it follows the outer IPv6 header and the ICMPv6 header. */
 #define ICMP6_QUOTED_OFFSET (40 + 8)
-/* The quoted header and its extensions; a power of two. */
+/*
+ * The limit for the quoted IPv6 header and its extension headers, in bytes. It is a power of two, so that a mask can
+ * bound offsets for the verifier.
+ */
 #define QUOTED6_BYTES 128
 #define MAX_QUOTED_EXTENSIONS 4
 
-/* The layer above the quoted header: how many bytes behind it | protocol << 8. 0: there are no ports. */
+/*
+ * Skips the quoted packet's extension headers to find its TCP, UDP or SCTP header. Returns that header's offset from
+ * the quoted IPv6 header | protocol << 8, or 0 if the quote has no ports.
+ */
 __noinline int icmp6_find_quoted_ports(CTX_TYPE *ctx, __u32 l3)
 {
 	void *end = (void *)(long)ctx->data_end;
@@ -65,7 +86,10 @@ __noinline int icmp6_find_quoted_ports(CTX_TYPE *ctx, __u32 l3)
 	return 0;
 }
 
-/* Points at the headers; VERDICT_CONTINUE when it is an error. ports_offset: from the quoted header to its ports. */
+/*
+ * Sets the pointers in `err`. `ports_offset` is the offset of the quoted ports from the quoted IPv6 header. Returns
+ * VERDICT_CONTINUE if the packet is an error that quotes these ports, and otherwise VERDICT_ICMP.
+ */
 static __always_inline __u32 icmp6_load_error(CTX_TYPE *ctx, struct icmp6_error *err, __u32 l3,
 					      __u32 ports_offset)
 {
@@ -87,13 +111,16 @@ static __always_inline __u32 icmp6_load_error(CTX_TYPE *ctx, struct icmp6_error 
 		return VERDICT_ICMP;
 	if (err->ip_bytes < err->ports_offset + ICMP_QUOTED_L4_BYTES || err->quoted->version != 6)
 		return VERDICT_ICMP;
-	/* An error goes to the source of what it is about. */
+	/* A genuine error is addressed to the source of the packet that it quotes. */
 	if (!addr_equal(addr_from_in6(&err->quoted->saddr), addr_from_in6(&err->ip->daddr)))
 		return VERDICT_ICMP;
 	return VERDICT_CONTINUE;
 }
 
-/* Another address and port in the quoted packet; its checksum, and ICMP's, know of it. */
+/*
+ * Replaces one address and one port in the quoted packet. Updates the ICMPv6 checksum, and the TCP or UDP checksum if
+ * the quote includes it.
+ */
 static __always_inline void icmp6_nat_quoted(struct icmp6_error *err, __u8 protocol,
 					     struct in6_addr *field, __u16 *port,
 					     const struct address *address, __u16 new_port)
@@ -114,7 +141,7 @@ static __always_inline void icmp6_nat_quoted(struct icmp6_error *err, __u8 proto
 	*addr_from_in6(field) = *address;
 }
 
-/* Replaces an address of the error's own packet, which ICMP's checksum covers. */
+/* Replaces the error's own source or destination address, and updates the ICMPv6 checksum, which covers both. */
 static __always_inline void icmp6_set_address(struct icmp6_error *err, struct in6_addr *field,
 					      const struct address *address)
 {
@@ -134,7 +161,10 @@ static __always_inline void icmp6_count(__u32 real_idx, struct icmp6_error *err,
 	}
 }
 
-/* To the server. */
+/*
+ * Rewrites an error for the connection's server by the server's forwarding method, and stores the outgoing device in
+ * `out`. Returns the verdict.
+ */
 static __always_inline __u32 icmp6_to_server(struct icmp6_error *err, __u8 protocol,
 					     struct real *real, struct icmp_route *out)
 {
@@ -172,7 +202,10 @@ static __always_inline __u32 icmp6_to_server(struct icmp6_error *err, __u8 proto
 	return VERDICT_FORWARDED;
 }
 
-/* To the client, by the routing table. */
+/*
+ * Rewrites an error about a packet to a NAT server, so that it comes from the VIP in nat_lookup_scratch() and quotes
+ * that VIP. Looks up the route to the client in the kernel's routing table, and returns the verdict.
+ */
 static __always_inline __u32 icmp6_to_client(CTX_TYPE *ctx, struct icmp6_error *err, __u8 protocol,
 					     struct icmp_route *out)
 {
@@ -208,7 +241,10 @@ static __always_inline __u32 icmp6_to_client(CTX_TYPE *ctx, struct icmp6_error *
 	return VERDICT_REPLY;
 }
 
-/* Reads the quoted packet. Two functions, to keep the stack small. */
+/*
+ * Parses the error, and stores the quoted packet's addresses and ports in icmp_flow_scratch(). Returns VERDICT_CONTINUE
+ * or the packet's verdict. Parsing and forwarding are two functions to keep the BPF stack small.
+ */
 __noinline int icmp6_parse(CTX_TYPE *ctx, struct icmp_route *out)
 {
 	struct icmp_flow *iflow = icmp_flow_scratch();
@@ -241,7 +277,10 @@ __noinline int icmp6_parse(CTX_TYPE *ctx, struct icmp_route *out)
 	return VERDICT_CONTINUE;
 }
 
-/* Translates the error and finds its route. */
+/*
+ * Rewrites and routes the error for the server and the direction that icmp_flow_lookup() has stored in `out`. Returns
+ * the verdict.
+ */
 __noinline int icmp6_forward(CTX_TYPE *ctx, struct icmp_route *out)
 {
 	struct icmp_flow *iflow = icmp_flow_scratch();
@@ -264,7 +303,7 @@ __noinline int icmp6_forward(CTX_TYPE *ctx, struct icmp_route *out)
 			      : icmp6_to_server(&err, iflow->endpoint.protocol, real, out);
 }
 
-/* The verdict of an ICMPv6 packet. */
+/* The entry point for an ICMPv6 packet: parses it, finds its connection and rewrites it. Returns the verdict. */
 static __always_inline __u32 icmp6_handle(CTX_TYPE *ctx, struct icmp_route *out)
 {
 	__u32 verdict = icmp6_parse(ctx, out);

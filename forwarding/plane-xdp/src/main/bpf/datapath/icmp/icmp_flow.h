@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * icmp_flow: the connection of the packet that an ICMP error quotes.
+ * icmp_flow: finds the connection, and thereby the real server, of the packet that an ICMP error quotes.
  *
- * in:       the client, whom it talks to, the device
- * out:      a real server's number; the virtual address and port (nat_lookup_scratch)
+ * icmp.h and icmp6.h store the quoted addresses and ports in icmp_flow_scratch(), and call icmp_flow_lookup() from the
+ * ICMP programs of both hooks. The error does not say which way the quoted packet went, so the lookup tries both:
+ *   1. A reply from a VIP to a client. The quoted source identifies the service, and the error goes to the server.
+ *   2. A request from a client to a NAT server. The quoted destination identifies the server, and the error goes to the
+ *      client.
+ *
+ * in:       the quoted packet's addresses, ports and protocol
+ * out:      the real server's index; for an error to the client, the VIP and its port in nat_lookup_scratch()
  * maps:     service_table, nat_table, rules, reals, loads, services, askers, conns, embryos, hints (read)
  * verdicts: none
  *
- * The look-up neither creates nor refreshes an entry, as anybody can send an error.
+ * Anybody can send an ICMP error, so the lookup never refreshes an entry. It creates an entry only with schedule_icmp.
  */
 #ifndef SLUICE_ICMP_FLOW_H
 #define SLUICE_ICMP_FLOW_H
@@ -15,24 +21,33 @@
 #include "../packet/ipsec.h"
 #include "../nat/nat_reply.h"
 
-/* How an ICMP error about a connection is sent on. */
+/*
+ * The input and the result of handling an ICMP error. The hook sets the first two fields, and sends the packet as the
+ * others say.
+ */
 struct icmp_route {
-	__u32 l3;      /* in: bytes before the IP header */
-	__u32 ingress; /* in: the device */
+	__u32 l3;      /* input: the offset of the IP header in the frame, in bytes */
+	__u32 ingress; /* input: the device on which the error arrived */
+	/* The server of the connection that the error is about. */
 	__u32 real_idx;
-	__u32 to_client;    /* to the client */
-	__u32 ifindex; /* out */
-	__u32 tunnel;  /* out: through the server's tunnel */
+	__u32 to_client;    /* 1 if the error goes to the client, 0 if it goes to the server */
+	__u32 ifindex; /* the device through which the error leaves */
+	__u32 tunnel;  /* 1 if the error must be encapsulated for the server's tunnel */
 };
 
+/*
+ * The two ends of the quoted packet. The parser stores the quoted source in `endpoint`, and the quoted destination in
+ * `client`. icmp_flow_lookup() swaps them to try the other direction.
+ */
 struct icmp_flow {
-	struct endpoint endpoint; /* the other end: a service or a server */
+	struct endpoint endpoint; /* the end that is not the client: a service or a NAT server */
 	struct address client;
 	__u32 family;
+	/* The time at which the error is processed, in jiffies. */
 	__u32 now;
-	__u16 client_port;   /* the client's */
-	__u16 has_states; /* whether the protocol has any */
-	__u32 ports_offset;  /* IPv6: bytes from the quoted header to the ports */
+	__u16 client_port;   /* in network byte order */
+	__u16 has_states; /* 1 for TCP and SCTP, whose entry may be in the embryonic table */
+	__u32 ports_offset;  /* IPv6 only: the result of icmp6_find_quoted_ports() */
 };
 
 static __always_inline struct icmp_flow *icmp_flow_scratch(void)
@@ -40,7 +55,7 @@ static __always_inline struct icmp_flow *icmp_flow_scratch(void)
 	return SCRATCH(SCRATCH_ICMP_FLOW, struct icmp_flow);
 }
 
-/* Fills in an IPv4 flow between a client and what may be a service. */
+/* Initializes `iflow` for IPv4. `other` and `other_port` are the end that may be a service. */
 static __always_inline void icmp_flow_init4(struct icmp_flow *iflow, __u8 protocol, __u32 client,
 					    __u16 port, __u32 other, __u16 other_port)
 {
@@ -54,7 +69,10 @@ static __always_inline void icmp_flow_init4(struct icmp_flow *iflow, __u8 protoc
 	};
 }
 
-/* The server in the client's entry for this service, or 0. Changes nothing. */
+/*
+ * Returns the real server in the client's entry for this service, or 0 if there is no entry or it has expired. The
+ * entry is not changed.
+ */
 __noinline int icmp_flow_conn_real(struct icmp_flow *iflow, __u32 service_idx)
 {
 	struct flow flow = {};
@@ -73,7 +91,10 @@ __noinline int icmp_flow_conn_real(struct icmp_flow *iflow, __u32 service_idx)
 	return meta & REAL_MASK;
 }
 
-/* The service that a packet of the client would have reached, by whatever device; 0: none. */
+/*
+ * Returns the service that a packet from the client to `endpoint` would match, or 0 if there is none. The device on
+ * which that packet would have arrived is unknown, and is not considered.
+ */
 __noinline int icmp_flow_service(struct icmp_flow *iflow)
 {
 	struct mark_rule_input *input = mark_rule_input_scratch();
@@ -102,7 +123,7 @@ __noinline int icmp_flow_service(struct icmp_flow *iflow)
 	return service_idx;
 }
 
-/* The connection's server, if the quoted packet came from the virtual address; else 0. */
+/* Returns the connection's server if `endpoint` is a service at which the client has a connection, and otherwise 0. */
 static __always_inline __u32 icmp_flow_real_by_service(struct icmp_flow *iflow)
 {
 	__u32 service_idx = icmp_flow_service(iflow);
@@ -110,7 +131,10 @@ static __always_inline __u32 icmp_flow_real_by_service(struct icmp_flow *iflow)
 	return service_idx ? icmp_flow_conn_real(iflow, service_idx) : 0;
 }
 
-/* Is the client's connection with this server, in its service? */
+/*
+ * Returns whether the client has a connection to this server in the server's service. If so, stores the VIP in
+ * nat_lookup_scratch().
+ */
 static __always_inline bool icmp_flow_uses_real(struct icmp_flow *iflow, __u32 real_idx)
 {
 	return icmp_flow_conn_real(iflow, real_service_idx(real_idx)) == real_idx &&
@@ -118,8 +142,11 @@ static __always_inline bool icmp_flow_uses_real(struct icmp_flow *iflow, __u32 r
 }
 
 /*
- * The server in the client's entry, among those with this address and port; 0: none. If there are very many,
- * the first ones are looked at, and those that the client's place remembers.
+ * Returns the index under which the client has a connection to a NAT server, or 0 if it has none.
+ *
+ * A server that belongs to several services has one index in each of them, called an alias, and `real_idx` is the
+ * first. If there are very many, only the first MAX_INLINE_ALIASES are tried, and then those that the client's hints
+ * name (nat_hints.h).
  */
 __noinline int icmp_flow_find_alias(struct icmp_flow *iflow, __u32 real_idx)
 {
@@ -143,7 +170,7 @@ __noinline int icmp_flow_find_alias(struct icmp_flow *iflow, __u32 real_idx)
 	return 0;
 }
 
-/* The connection's server, if the quoted packet went to a NAT server; else 0. */
+/* Returns the connection's server if the quoted packet went from the client to a NAT server, and otherwise 0. */
 __noinline int icmp_flow_real_by_nat(struct icmp_flow *iflow)
 {
 	struct nat_lookup *nat = nat_lookup_scratch();
@@ -172,8 +199,9 @@ __noinline int icmp_flow_real_by_nat(struct icmp_flow *iflow)
 }
 
 /*
- * With schedule_icmp an error about an unknown connection creates its entry, as a packet would. With a
- * hashing scheduler the error then reaches the right server.
+ * Creates an entry for an error about an unknown connection, as the client's own packet would have done
+ * (schedule_icmp). With a hash scheduler, the error then reaches the right server even if another director has
+ * forwarded the connection. Returns the server's index, or 0.
  */
 __noinline int icmp_flow_schedule(struct icmp_flow *iflow)
 {
@@ -199,8 +227,11 @@ __noinline int icmp_flow_schedule(struct icmp_flow *iflow)
 }
 
 /*
- * Finds the server that the error belongs to. icmp_flow_scratch() has the quoted packet as one from
- * `endpoint` to `client`; if no connection matches, it may be a client's packet to a NAT server.
+ * Finds the server that the error belongs to, and sets out->real_idx and out->to_client. Returns VERDICT_CONTINUE, or
+ * VERDICT_ICMP if no connection matches.
+ *
+ * The quoted packet is first taken as a reply from `endpoint` to `client`. If that fails, the two ends are swapped, and
+ * it is taken as a client's packet to a NAT server.
  */
 __noinline int icmp_flow_lookup(struct icmp_route *out)
 {

@@ -1,17 +1,24 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * icmp_send: ICMP errors that the plane sends from the virtual address, where IPVS sends them: time
- * exceeded, fragmentation needed or packet too big, port unreachable.
+ * icmp_send: builds the ICMP errors that the data plane itself sends about packets that it cannot forward.
  *
- * in:       a verdict, the packet as it came (of too_big and unsolicited: with the TTL decremented),
- * and a
- *           detail: the MTU; for unsolicited the server's number; for icmp the error, type | code << 8
- * out:      the error in the packet's place
+ * As in IPVS, the sender gets "time exceeded" if the TTL ends here, "fragmentation needed" or "packet too big" if the
+ * packet exceeds the MTU, and "port unreachable" if the service has no server. With nat_icmp_send, a NAT server also
+ * gets "port unreachable" for a packet that belongs to no connection. The kernel's stack cannot send these errors,
+ * because it regards a packet to a VIP as addressed to this host.
+ *
+ * At the end of the slow path, the hook (hooks/xdp_write.h, hooks/tc_write.h) turns the packet into the error in place.
+ * It calls icmp_prepare_error() and icmp_ratelimit_admit(), trims the packet to the part that is quoted, makes space in
+ * front, and calls icmp_write_error().
+ *
+ * in:       a verdict; the packet as it arrived (for too_big and unsolicited, with the TTL decremented); and a detail:
+ *           the MTU for too_big, the server's index for unsolicited, or type | code << 8 for icmp
+ * out:      the error, in place of the packet
  * maps:     none but the budget below
  * verdicts: none; the packet's own verdict is counted
  *
- * The kernel's stack cannot send them, as to it the packet is addressed to this machine. The error leaves
- * by the device that the packet came in by. At most MAX_ICMP_ERRORS_PER_SECOND are sent, as by the kernel.
+ * The error comes from the address that the packet was sent to, normally the VIP, and leaves through the device on
+ * which the packet arrived. As in the kernel, at most MAX_ICMP_ERRORS_PER_SECOND are sent.
  */
 #ifndef SLUICE_ICMP_SEND_H
 #define SLUICE_ICMP_SEND_H
@@ -24,32 +31,39 @@
 
 #define MAX_ICMP_ERRORS_PER_SECOND 1000
 
-/* RFC 1812, 4.3.2.3; RFC 4443, 2.4 (c): the error is no longer than this. */
+/* The maximum length of an error, including its IP header (RFC 1812, 4.3.2.3; RFC 4443, 2.4 (c)). */
 #define MAX_ICMP4_ERROR_LEN 576
 #define MAX_ICMP6_ERROR_LEN 1280
 #define ICMP4_HEADERS_LEN (20 + 8)
 #define ICMP6_HEADERS_LEN (40 + 8)
 
-/* Programs that are loaded together share one. Two processors may both send the last one. */
+/*
+ * The state of the rate limit: the current period, and the number of errors sent in it. All programs that are loaded
+ * together share one budget. It has no lock, so two CPUs may both send the last error of a period.
+ */
 struct icmp_budget {
 	__u64 second;
 	__u64 sent;
 };
 volatile struct icmp_budget budget SEC(".data.budget");
 
+/* Describes the error to build. icmp_prepare_error() fills it in before the hook resizes the packet. */
 struct icmp_error_spec {
-	__u8 mac[12]; /* as the frame goes back */
+	__u8 mac[12]; /* the error's destination and source MAC addresses: those of the packet, swapped */
 	struct address from;
 	struct address to;
-	__u32 type;   /* and code << 8, as in the packet */
-	__u32 value;  /* the second word */
-	__u32 quoted_len; /* bytes */
-	__u32 header_len; /* bytes */
+	__u32 type;   /* the ICMP type | code << 8 */
+	__u32 value;  /* the second word of the ICMP header: the MTU in network byte order, or 0 */
+	__u32 quoted_len; /* bytes of the packet that the error quotes */
+	__u32 header_len; /* bytes of the new IP and ICMP headers */
 	__u8 tos;
 	__u8 ipv6;
 };
 
-/* Does the sender get an ICMP error? */
+/*
+ * Returns whether the sender of a packet with this verdict gets an ICMP error. VERDICT_TOO_BIG causes one only if
+ * `detail` has an MTU.
+ */
 static __always_inline bool icmp_verdict_needs_error(__u32 verdict, __u32 detail)
 {
 	if (verdict == VERDICT_TOO_BIG)
@@ -58,6 +72,7 @@ static __always_inline bool icmp_verdict_needs_error(__u32 verdict, __u32 detail
 	       (verdict == VERDICT_UNSOLICITED && config.knobs & KNOB_NAT_ICMP_SEND);
 }
 
+/* Counts an error, and returns false if the budget is used up. A period is 2^30 ns, which is about one second. */
 static __always_inline bool icmp_ratelimit_admit(void)
 {
 	__u64 second = bpf_ktime_get_ns() >> 30;
@@ -72,6 +87,9 @@ static __always_inline bool icmp_ratelimit_admit(void)
 	return true;
 }
 
+/*
+ * Chooses the type and code: time exceeded, too big, the type in `detail` for VERDICT_ICMP, or else port unreachable.
+ */
 static __always_inline void icmp_set_error_type(struct icmp_error_spec *spec, __u32 verdict,
 						__u32 detail)
 {
@@ -88,7 +106,10 @@ static __always_inline void icmp_set_error_type(struct icmp_error_spec *spec, __
 	}
 }
 
-/* Errors go to unicast addresses only, and in clear. */
+/*
+ * Returns whether the error may be sent. Its destination must be a unicast address to which no IPsec policy may apply,
+ * because the error is not encrypted.
+ */
 static __always_inline bool icmp_may_send_to(struct icmp_error_spec *spec)
 {
 	__u32 first = bpf_ntohl(spec->to.word[0]) >> 24;
@@ -101,7 +122,7 @@ static __always_inline bool icmp_may_send_to(struct icmp_error_spec *spec)
 	return first != 0 && first != 127 && first < 224;
 }
 
-/* Sends the error from the director's own address, as this server sees it. */
+/* Sets the error's source to the director's own address on the route to this server. */
 static __always_inline void icmp_use_local_source(struct icmp_error_spec *spec, __u32 real_idx)
 {
 	struct tunnel *tunnel = TABLE_AT(tunnels, real_idx);
@@ -110,7 +131,7 @@ static __always_inline void icmp_use_local_source(struct icmp_error_spec *spec, 
 		spec->from = tunnel->source;
 }
 
-/* Reads from the packet what the error needs; 0: no error is sent about it. */
+/* Fills in `spec` from the packet and its verdict. Returns true, or false if no error may be sent about this packet. */
 static __always_inline bool icmp_prepare_error(struct icmp_error_spec *spec, void *data, void *end,
 					       __u32 verdict, __u32 detail)
 {
@@ -133,7 +154,7 @@ static __always_inline bool icmp_prepare_error(struct icmp_error_spec *spec, voi
 		bytes = 40 + bpf_ntohs(ip6->payload_len);
 		max_len = MAX_ICMP6_ERROR_LEN - ICMP6_HEADERS_LEN;
 	} else {
-		/* RFC 1812, 4.3.2.7 */
+		/* No error is sent about a later fragment (RFC 1812, 4.3.2.7). */
 		if (ip->frag_off & bpf_htons(IP_OFFSET_BITS))
 			return false;
 		spec->from.word[0] = ip->daddr;
@@ -154,9 +175,13 @@ static __always_inline bool icmp_prepare_error(struct icmp_error_spec *spec, voi
 	return icmp_may_send_to(spec);
 }
 
-/* Words of the ICMP message; the longest has 1240 bytes. */
+/*
+ * The maximum length of an ICMP message in 32-bit words, which is 1240 bytes. It bounds the checksum loop for the
+ * verifier.
+ */
 #define MAX_ICMP_WORDS ((MAX_ICMP6_ERROR_LEN - 40) / 4)
 
+/* Returns the unfolded one's complement sum of the bytes from `from` to `end`. */
 static __always_inline __u64 csum_range(void *from, void *end)
 {
 	__u32 *word = from;
@@ -213,8 +238,8 @@ static __always_inline void icmp_write_ipv6_header(struct icmp_error_spec *spec,
 }
 
 /*
- * Writes the headers in front of the quoted packet; 0: the frame is too short, which only the
- * verifier expects.
+ * Writes the Ethernet, IP and ICMP headers into the space that the hook has made in front of the quoted packet. Returns
+ * true, or false if the frame is too short. That cannot happen, but the verifier requires the check.
  */
 static __always_inline bool icmp_write_error(struct icmp_error_spec *spec, void *data, void *end)
 {

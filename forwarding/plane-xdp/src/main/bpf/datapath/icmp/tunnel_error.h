@@ -1,16 +1,24 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * tunnel_error: an ICMP error from a router on the way to a tunnelled server, about the outer header.
- * Only the client can send smaller packets, so the error is turned into one about the client's packet
- * (docs/development/ipvs.md#icmp-errors).
+ * tunnel_error: relays an ICMP error about an encapsulated packet to the client.
  *
- * in:       the hook's context: an ICMP error to one of our own addresses
- * out:      how many bytes precede the client's packet; the error for icmp_send.h
+ * With the tunnel method, the director puts an outer IP header in front of the client's packet. If the result is too
+ * large for a link on the path to the server, the router sends "fragmentation needed" to the outer source, which is the
+ * director. Only the client can send smaller packets. The director therefore turns the error into a new error about the
+ * client's own packet, with the MTU reduced by the tunnel's overhead (docs/development/ipvs.md#icmp-errors). Other
+ * errors are relayed with their type and code.
+ *
+ * PROGRAM_ICMP calls tunnel_error_parse() at both hooks, for errors that icmp.h has not recognized. The hook then
+ * strips everything in front of the client's packet, builds the new error with icmp_send.h, and routes it with
+ * tunnel_error_route().
+ *
+ * in:       the hook's context, with an ICMP error to one of the director's own addresses
+ * out:      the number of bytes in front of the client's packet; the error for icmp_send.h
  * maps:     service_table, conns, embryos, reals, tunnels (read)
- * verdicts: none: 0 means that the error is not of that kind
+ * verdicts: none: 0 means that the error is not about a tunnel
  *
- * Anybody can send an error, so it counts only if the quoted client's packet belongs to a connection to
- * the server at the quoted outer address. Only IPv4 in IPv4, as in IPVS.
+ * Anybody can send an ICMP error, so an error is accepted only if the quoted client packet belongs to a connection to
+ * the server at the quoted outer destination. As in IPVS, only IPv4 in IPv4 is handled.
  */
 #ifndef SLUICE_TUNNEL_ERROR_H
 #define SLUICE_TUNNEL_ERROR_H
@@ -18,17 +26,24 @@
 #include "icmp_send.h"
 #include "icmp.h"
 
-/* IP without options, ICMP, and the quoted outer header. */
+/*
+ * The offset of the GRE or GUE header, if there is one. It follows the error's IP header without options, the ICMP
+ * header and the quoted outer IP header.
+ */
 #define TUNNEL_ERROR_SHIM_OFFSET (20 + 8 + 20)
 #define TUNNEL_ERROR_HEADERS (14 + TUNNEL_ERROR_SHIM_OFFSET + 12 + 60 + ICMP_QUOTED_L4_BYTES)
 
+/* The result of tunnel_error_parse(). */
 struct tunnel_error {
-	__u32 strip_len;   /* bytes between the frame's header and the client's packet */
-	__u32 verdict; /* VERDICT_TOO_BIG, or VERDICT_ICMP: the error as it is */
-	__u32 detail;  /* the MTU for the client's packet; or type | code << 8 */
+	__u32 strip_len;   /* bytes between the Ethernet header and the client's packet */
+	__u32 verdict; /* VERDICT_TOO_BIG, or VERDICT_ICMP to relay the type and code unchanged */
+	__u32 detail;  /* for VERDICT_TOO_BIG, the MTU for the client's packets; otherwise type | code << 8 */
 };
 
-/* Bytes between the outer and the inner IP header; -1: not a tunnel's packet. */
+/*
+ * Returns the number of bytes between the outer and the inner IP header: 0 for IPIP, 4 or 8 for GRE, and 12 for UDP
+ * with GUE. Returns -1 if the packet is none of these.
+ */
 static __always_inline int tunnel_error_shim_len(__u32 *shim, __u8 protocol)
 {
 	if (protocol == IPPROTO_IPIP)
@@ -38,7 +53,7 @@ static __always_inline int tunnel_error_shim_len(__u32 *shim, __u8 protocol)
 	return protocol == IPPROTO_UDP && shim[2] == bpf_htonl(IPPROTO_IPIP << 16) ? 12 : -1;
 }
 
-/* Does the quoted client's packet belong to a connection to the server at this outer address? */
+/* Returns whether the quoted client packet belongs to a connection whose server has an IPv4 tunnel to `address`. */
 static __always_inline bool tunnel_error_matches_conn(struct iphdr *ip, __u16 *ports, __u32 address)
 {
 	struct icmp_flow *iflow = icmp_flow_scratch();
@@ -56,6 +71,11 @@ static __always_inline bool tunnel_error_matches_conn(struct iphdr *ip, __u16 *p
 	       tunnel->address.word[0] == address;
 }
 
+/*
+ * Checks whether the packet is an error about one of this director's encapsulated packets. If so, fills in `err` and
+ * returns 1. "Fragmentation needed" is relayed only if the client's packet has DF and the remaining MTU is at least 68
+ * bytes.
+ */
 __noinline int tunnel_error_parse(CTX_TYPE *ctx, struct tunnel_error *err)
 {
 	struct icmp_header *icmp;
@@ -98,7 +118,10 @@ __noinline int tunnel_error_parse(CTX_TYPE *ctx, struct tunnel_error *err)
 	return mtu >= 68 + sizeof(*outer) + shim && inner->frag_off & bpf_htons(IP_DF);
 }
 
-/* Looks up the route of the new error; returns what bpf_fib_lookup says. */
+/*
+ * Looks up the route for the new error, which has replaced the packet. Returns the result of bpf_fib_lookup(), or -1 if
+ * the packet is too short.
+ */
 static __always_inline int tunnel_error_route(CTX_TYPE *ctx, struct bpf_fib_lookup *fib,
 					      __u32 ifindex)
 {
@@ -114,7 +137,7 @@ static __always_inline int tunnel_error_route(CTX_TYPE *ctx, struct bpf_fib_look
 	return fib_lookup_next_hop(ctx, fib);
 }
 
-/* Writes both MACs of the route. */
+/* Writes the route's destination and source MAC addresses into the frame. Returns false if the frame is too short. */
 static __always_inline bool fib_write_macs(CTX_TYPE *ctx, struct bpf_fib_lookup *fib)
 {
 	struct ethhdr *eth = (void *)(long)ctx->data;

@@ -1,15 +1,23 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * nat_reply: recognises the replies of NAT servers.
+ * nat_reply: recognizes the replies of NAT servers, and finds the connection and the VIP that each reply belongs to.
  *
- * in:       source address and port, destination address and port
- * out:      real, service, the virtual address and port; the entry's state and time
+ * With NAT, a request from the client C to VIP:80 is forwarded as C -> S:8080, and the server's reply S:8080 -> C is
+ * routed back through the director. The director must restore VIP:80 as the source. Connection entries are keyed by
+ * client and service only, and the reply does not name the service. So the lookup has three steps:
+ * 1. nat_table maps the reply's source address and port to the server. A server has a separate index in `reals` for
+ *    each of its services; these indexes are its aliases, and they form a linked list.
+ * 2. For each alias, the client is looked up in that alias's service. The reply belongs to the service in which the
+ *    client has an entry with this server. The aliases cached in nat_hints.h are tried first.
+ * 3. nat_vip.h supplies the VIP and its port, in nat_lookup_scratch().
+ *
+ * The entry point is nat_handle_reply(). The slow path of both hooks calls it (packet/pipeline.h) for a packet that
+ * matches no service, or only a firewall mark service. The fast path has its own lookup in fast/fast_reply.h.
+ *
+ * in:       the packet's source address and port, and its destination address and port
+ * out:      the real server, the service, and the VIP with its port; the entry's state and timestamp are updated
  * maps:     nat_table, reals, loads, services, askers (read), conns, embryos, hints (read, write)
- * verdicts: no_service: not a reply; unsolicited: the same, and the server gets an ICMP error; withheld; awaited
- *
- * Connections are found by client and service only. The server's address and port lead to the services it
- * belongs to, and the reply is of the one in which this client has an entry with this server.
- * nat_vip.h finds the virtual address, by what is in nat_lookup_scratch().
+ * verdicts: no_service (not a reply); unsolicited (not a reply, and the server gets an ICMP error); withheld; awaited
  */
 #ifndef SLUICE_NAT_REPLY_H
 #define SLUICE_NAT_REPLY_H
@@ -21,9 +29,11 @@
 #include "../redispatch/redispatch_reply.h"
 
 /*
- * With the SYN proxy, a client's SYN gets a cookie while its entry is in TIME_WAIT. A server's SYN-ACK then answers a
- * SYN that passed before a peer reported the end. It must not reopen the entry: the client repeats its SYN, accepts
- * the cookie, and would acknowledge a number that this server has never sent.
+ * Returns whether a server's SYN-ACK must not reopen an entry in TIME_WAIT. While the SYN proxy is active, it answers a
+ * client's SYN for such an entry with a cookie. A SYN-ACK from the server can then only respond to a SYN that was
+ * forwarded before a peer reported the end of the connection. The client will retransmit its SYN and accept the cookie.
+ * If the entry were reopened, the client's ACK would reach the server and acknowledge a sequence number that the server
+ * has never sent.
  */
 static __always_inline bool nat_is_superseded_synack(struct conn_request *req, __u32 meta,
 						     __u32 service_idx)
@@ -32,7 +42,12 @@ static __always_inline bool nat_is_superseded_synack(struct conn_request *req, _
 	       synproxy_is_active(service_idx);
 }
 
-/* Does the client have an entry with this server, or await its answer? Sets the flow to the server's service. */
+/*
+ * Returns 1 if the reply's client has a connection with the server `real_idx` in the service `service_idx`, and updates
+ * that entry's state. If the reply completes a handshake, sets req->should_promote instead. Also returns 1, without an
+ * update, if the reply responds to a SYN that redispatch has sent to this server. As a side effect, changes the flow's
+ * service to `service_idx`.
+ */
 __noinline int nat_match_reply(struct conn_request *req, __u32 real_idx, __u32 service_idx)
 {
 	struct conn *conn;
@@ -67,7 +82,10 @@ __noinline int nat_match_reply(struct conn_request *req, __u32 real_idx, __u32 s
 	return 1;
 }
 
-/* Looks at the next servers. The number of the one with the client, or 0; `cursor` moves on. */
+/*
+ * Tries up to ALIAS_BATCH_SIZE aliases, beginning at *cursor. Returns the alias with which the client has a connection.
+ * Otherwise returns 0 and advances *cursor, which becomes 0 at the end of the list.
+ */
 __noinline int nat_search_alias_batch(struct conn_request *req, __u32 *cursor)
 {
 	__u32 real_idx;
@@ -82,7 +100,10 @@ __noinline int nat_search_alias_batch(struct conn_request *req, __u32 *cursor)
 	return 0;
 }
 
-/* The client's server among those that the client's place remembers. */
+/*
+ * Tries the aliases that are cached as hints for the client. Returns the alias with which the client has a connection,
+ * or 0.
+ */
 __noinline int nat_search_hints(struct conn_request *req, __u32 real_idx)
 {
 	if (!req)
@@ -97,7 +118,11 @@ __noinline int nat_search_hints(struct conn_request *req, __u32 real_idx)
 	return 0;
 }
 
-/* The server's number, or 0. real_idx: the first server with this address and port. */
+/*
+ * Returns the alias with which the reply's client has a connection, or 0. `real_idx` is the first alias of the server
+ * that sent the reply. Tries the hints first and then all aliases, in batches because the verifier cannot follow a
+ * single loop of that length.
+ */
 __noinline int nat_find_reply_real(struct conn_request *req, __u32 real_idx)
 {
 	int found;
@@ -121,8 +146,8 @@ __noinline int nat_find_reply_real(struct conn_request *req, __u32 real_idx)
 }
 
 /*
- * With SIP persistence a server's packet to a client may open a connection, as in IPVS (--pe sip). The
- * server's number, or 0.
+ * Opens a connection for a UDP packet that a server sends to a client on its own initiative. As in IPVS, only services
+ * with SIP persistence (--pe sip) allow that. Returns the server's index, or 0 if no connection may be opened.
  */
 __noinline int nat_open_outbound_conn(struct conn_request *req, __u32 real_idx)
 {
@@ -131,7 +156,7 @@ __noinline int nat_open_outbound_conn(struct conn_request *req, __u32 real_idx)
 	__u32 service_idx, meta;
 	struct conn_lock *lock;
 
-	/* With full NAT the packet's destination is no client. */
+	/* With full NAT, the packet's destination is a local address of the director and not a client. */
 	if (!req || !real || req->protocol != IPPROTO_UDP ||
 	    real->flags & (REAL_REMOVED | REAL_FNAT))
 		return 0;
@@ -151,7 +176,7 @@ __noinline int nat_open_outbound_conn(struct conn_request *req, __u32 real_idx)
 	return real_idx;
 }
 
-/* The packet's source as the key of a NAT server. */
+/* Fills the scratch endpoint with the packet's source, as the key for a lookup in nat_table, and returns it. */
 static __always_inline struct endpoint *nat_source_endpoint(struct packet *pkt)
 {
 	struct endpoint *ep = endpoint_scratch();
@@ -171,8 +196,9 @@ static __always_inline struct endpoint *nat_source_endpoint(struct packet *pkt)
 }
 
 /*
- * The number of a server of a wildcard service, or 0. Sets `first_idx` if there is any NAT server at this
- * address.
+ * Searches the server's firewall mark, all-ports and FTP services for the reply's connection. Returns the server's
+ * index in the matching service, or 0. Sets *first_idx if the sender is a NAT server of any such service, even if no
+ * connection matches.
  */
 static __always_inline int nat_find_wildcard_reply(struct conn_request *req, __u32 *first_idx)
 {
@@ -194,7 +220,10 @@ static __always_inline int nat_find_wildcard_reply(struct conn_request *req, __u
 	return 0;
 }
 
-/* What the kernel's routing says of the packet. NOT_FWDED: it is for this machine, or has no route. */
+/*
+ * Looks up the packet in the kernel's routing table, and returns a BPF_FIB_LKUP_RET_… code. NOT_FWDED means that the
+ * packet is addressed to this host or has no route.
+ */
 static __always_inline int route_query_kernel(struct packet *pkt)
 {
 	struct bpf_fib_lookup *fib = fib_scratch();
@@ -214,7 +243,7 @@ static __always_inline int route_query_kernel(struct packet *pkt)
 	return bpf_fib_lookup(pkt->ctx, fib, sizeof(*fib), 0);
 }
 
-/* Would the kernel send the packet on to another machine? */
+/* Returns whether the kernel would forward the packet to another host. */
 static __always_inline bool route_is_transit(struct packet *pkt)
 {
 	int routing = route_query_kernel(pkt);
@@ -223,15 +252,19 @@ static __always_inline bool route_is_transit(struct packet *pkt)
 }
 
 /*
- * May the packet belong to a connection that a peer has yet to send? What this machine sends itself never waits: if it
- * is a server of many ports, that would hold back its health checks, and the sync that is awaited.
+ * Returns whether the packet may belong to a connection that a peer has yet to send by connection sync. Only forwarded
+ * packets qualify. A packet that this host sends itself never waits: if the host is also a real server of a multi-port
+ * service, waiting would delay its health checks and the very sync traffic that is awaited.
  */
 static __always_inline bool nat_may_be_peer_conn(struct packet *pkt)
 {
 	return !ctx_is_egress(pkt->ctx) && route_is_transit(pkt);
 }
 
-/* Does this NAT server's segment of an unknown connection wait for a record? */
+/*
+ * Returns whether a NAT server's TCP segment that matches no connection is dropped for now, because a peer's sync
+ * record for the connection may still be in transit (sync/sync_wait.h).
+ */
 __noinline int nat_reply_awaits_sync(struct conn_request *req, __u32 real_idx)
 {
 	if (!req || req->protocol != IPPROTO_TCP || real_is_fnat(real_idx))
@@ -240,14 +273,17 @@ __noinline int nat_reply_awaits_sync(struct conn_request *req, __u32 real_idx)
 				      req->event);
 }
 
-/* Does the server get an ICMP error about a packet of no connection? */
+/*
+ * Returns whether a server's packet that matches no connection is answered with an ICMP error, as the IPVS setting
+ * nat_icmp_send requests. Resets, SCTP ABORTs and IPsec packets are never answered.
+ */
 static __always_inline bool nat_is_unsolicited(__u32 event)
 {
 	return config.knobs & KNOB_NAT_ICMP_SEND && event != EV_RST && event != EV_ABORT &&
 	       event != EV_IPSEC;
 }
 
-/* Fills in the client's flow. */
+/* Initializes the connection request and the VIP lookup from a reply, whose destination is the client. */
 static __always_inline void nat_reply_init(struct packet *pkt, struct conn_request *req,
 					   struct nat_lookup *nat)
 {
@@ -267,7 +303,10 @@ static __always_inline void nat_reply_init(struct packet *pkt, struct conn_reque
 	flow_init(&req->flow, pkt->family, &nat->key.client, pkt->destination_port, 0, clock_now());
 }
 
-/* Names service and server for the trace. */
+/*
+ * Returns VERDICT_WITHHELD for a reply that redispatch drops, and stores its service and server in the packet for the
+ * trace.
+ */
 static __always_inline __u32 nat_withhold_reply(struct packet *pkt, struct conn_request *req,
 						__u32 real_idx)
 {
@@ -276,6 +315,11 @@ static __always_inline __u32 nat_withhold_reply(struct packet *pkt, struct conn_
 	return VERDICT_WITHHELD;
 }
 
+/*
+ * Checks whether the packet is a reply from a NAT server. If it is, updates the connection entry, stores the server and
+ * the new source (the VIP and its port) in `pkt`, and returns VERDICT_CONTINUE. Otherwise returns the packet's verdict.
+ * The packet's bytes are not changed.
+ */
 static __always_inline __u32 nat_handle_reply(struct packet *pkt)
 {
 	struct endpoint *ep = nat_source_endpoint(pkt);
@@ -310,8 +354,10 @@ static __always_inline __u32 nat_handle_reply(struct packet *pkt)
 		real_idx = nat_open_outbound_conn(req, first_idx);
 	if (!real_idx) {
 		/*
-		 * With full NAT its own programs decide. Another director's connections are awaited for seconds, so what
-		 * is for this machine passes then: answers to health checks.
+		 * No connection matches. While connections are being copied from another data plane, the packet is
+		 * dropped, because its entry may arrive before the retransmission. The full NAT programs make that
+		 * decision for their own servers. Waiting for another director's connections takes seconds, so during
+		 * that wait packets for this host, such as responses to health checks, must pass.
 		 */
 		if (migrate_in_progress() && !real_is_fnat(first_idx) &&
 		    (config.knobs & KNOB_MIGRATING || nat_may_be_peer_conn(pkt)))

@@ -1,15 +1,20 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * nat_vip: the virtual address and port that a NAT server's reply is sent from.
+ * nat_vip: finds the VIP and port that must become the source of a NAT server's reply.
  *
- * in:       the client's and the server's address and port, the server's number
- * out:      the virtual address and port
+ * An ordinary service has a single VIP. A firewall mark service matches packets by rules and may cover many, for
+ * example all of 192.0.2.0/24. A connection entry does not store the address that the client connected to. So for a
+ * firewall mark service, the slow path stores each request's destination in the map `askers` (nat_track_vip(), called
+ * from packet/pipeline.h). nat_find_vip() reads it back for replies (nat_reply.h), ICMP errors and full NAT.
+ *
+ * in:       the client's address and port, the server's port, and the server's index
+ * out:      the VIP and its port, in nat_lookup_scratch()
  * maps:     askers (read, write), services, reals, rules (read)
  * verdicts: none
  *
- * Only services by firewall mark have more than one address. For them each request stores its
- * destination in `askers`, which drops the least recently used. After that the match rules tell, if
- * they name a single address; if not, the client's next packet stores it again.
+ * `askers` evicts its least recently used entries. After an eviction, the VIP is derived from the service's match
+ * rules, if they allow only one destination for this client. Otherwise the replies are not recognized until the
+ * client's next packet stores the destination again.
  */
 #ifndef SLUICE_NAT_VIP_H
 #define SLUICE_NAT_VIP_H
@@ -18,7 +23,10 @@
 #include "../../include/maps.h"
 #include "../service/service.h"
 
-/* client of a NAT server -> the virtual address and port it connected to; programs. */
+/*
+ * The map `askers` maps a client of a NAT server to the VIP and port that the client connected to. Only the BPF
+ * programs write it.
+ */
 #define MAX_NAT_CLIENTS 65536
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
@@ -27,9 +35,16 @@ struct {
 	__type(value, struct virtual_endpoint);
 } askers SEC(".maps");
 
-/* Services whose servers have other ports than the service, or several. */
+/*
+ * The features that indicate services with more than one port. Replies of their servers may come from a port that is
+ * not configured.
+ */
 #define WILDCARD_FEATURES (FEATURE_MARK_RULES | FEATURE_ALL_PORTS | FEATURE_FTP)
 
+/*
+ * A key and a value of `askers`. It is kept in per-CPU scratch memory, where later stages read the VIP of the current
+ * packet.
+ */
 struct nat_lookup {
 	struct nat_client key;
 	struct virtual_endpoint vip;
@@ -41,15 +56,20 @@ static __always_inline struct nat_lookup *nat_lookup_scratch(void)
 }
 
 /*
- * The server's port for packets to this port of the service: the same if the server has none of its
- * own, or if a persistent service has another one (docs/development/ipvs.md#persistence).
+ * Returns the server port to which a request for the service's `port` is sent. The port stays unchanged if the server
+ * has no configured port, or if the service is persistent and `port` is not the service's own port
+ * (docs/development/ipvs.md#persistence).
  */
 static __always_inline __u16 nat_server_port(struct service *service, struct real *real, __u16 port)
 {
 	return !real->port || (service->persistence && service->port != port) ? port : real->port;
 }
 
-/* A key for a map may come from a map, and not from who calls: before Linux 6.7 the verifier takes no other. */
+/*
+ * Writes the key and the VIP from nat_lookup_scratch() to `askers`, unless the map has that value already. The function
+ * takes no arguments, because before Linux 6.7 the verifier accepts a map key that points into a map, but not one that
+ * is a global function's argument.
+ */
 __noinline int nat_store_vip(void)
 {
 	struct nat_lookup *nat = nat_lookup_scratch();
@@ -63,7 +83,7 @@ __noinline int nat_store_vip(void)
 	return bpf_map_update_elem(&askers, &nat->key, &nat->vip, BPF_ANY);
 }
 
-/* Fills in all but the server and its port. */
+/* Fills in the client and the VIP from a request. The caller sets the server's index and port. */
 static __always_inline void nat_lookup_init(struct nat_lookup *nat, struct packet *pkt)
 {
 	__builtin_memset(nat, 0, sizeof(*nat));
@@ -79,7 +99,10 @@ static __always_inline void nat_lookup_init(struct nat_lookup *nat, struct packe
 	nat->vip.port = pkt->destination_port;
 }
 
-/* Stores the destination of a request, once its server is known. */
+/*
+ * Stores the destination of a request to a NAT server of a firewall mark service. Called after the server has been
+ * chosen, and before the packet is rewritten.
+ */
 static __always_inline void nat_track_vip(struct packet *pkt)
 {
 	__u32 service_idx = pkt->service_idx;
@@ -94,7 +117,10 @@ static __always_inline void nat_track_vip(struct packet *pkt)
 	nat_store_vip();
 }
 
-/* Does the rule name a single address, and a single port, unless the server's port tells which it was? */
+/*
+ * Returns whether the rule matches only one destination address and one destination port. With `keep_port`, a port
+ * range is allowed, because the reply's source port then shows which port the client used.
+ */
 static __always_inline bool nat_rule_has_single_vip(struct mark_rule *rule, bool keep_port)
 {
 	__u32 *mask = rule->destination_mask;
@@ -105,8 +131,10 @@ static __always_inline bool nat_rule_has_single_vip(struct mark_rule *rule, bool
 }
 
 /*
- * Adds the address of a rule that the client's packets match. 0: there is more than one. vip.port 0: none
- * yet. A function of its own, so that it is verified once for all rules.
+ * Considers one match rule as the source of the client's VIP. If the client's packets match the rule, stores the rule's
+ * destination in nat->vip, whose port is 0 until a rule has matched. Returns 0 if the VIP is ambiguous, because the
+ * rule covers several destinations or disagrees with an earlier rule, and otherwise 1. This is a global function so
+ * that the verifier checks it once, and not once per rule.
  */
 __noinline int nat_add_rule_vip(struct nat_lookup *nat, struct mark_rule *rule, int keep_port)
 {
@@ -122,7 +150,7 @@ __noinline int nat_add_rule_vip(struct nat_lookup *nat, struct mark_rule *rule, 
 		.source_port = bpf_ntohs(nat->key.client_port),
 		.destination_port = bpf_ntohs(port),
 		.protocol = nat->key.protocol,
-		.family = rule->family, /* the service's */
+		.family = rule->family, /* the same family as the service */
 	};
 	__builtin_memcpy(input->source, &nat->key.client, sizeof(input->source));
 	__builtin_memcpy(input->destination, to, sizeof(input->destination));
@@ -137,7 +165,10 @@ __noinline int nat_add_rule_vip(struct nat_lookup *nat, struct mark_rule *rule, 
 	return 1;
 }
 
-/* The single address that the service's rules give for this client; 0: none, or several. */
+/*
+ * Derives the client's VIP from the service's match rules, and stores it in nat->vip. Returns false if the rules allow
+ * no destination, or more than one.
+ */
 static __always_inline bool nat_vip_from_rules(struct nat_lookup *nat, __u32 service_idx,
 					       bool keep_port)
 {
@@ -160,7 +191,10 @@ static __always_inline bool nat_vip_from_rules(struct nat_lookup *nat, __u32 ser
 	return nat->vip.port != 0;
 }
 
-/* Finds the virtual address and port of the client's connection; 0: unknown, so this is no reply. */
+/*
+ * Finds the VIP and port for a reply from the server `index` to the client in nat_lookup_scratch(), and stores them
+ * there. Returns 0 if the VIP is unknown; the packet is then not treated as a reply of this service.
+ */
 __noinline int nat_find_vip(__u32 index)
 {
 	struct nat_lookup *nat = nat_lookup_scratch();
@@ -187,7 +221,7 @@ __noinline int nat_find_vip(__u32 index)
 		return 1;
 	}
 	nat->vip.address = service->address;
-	/* A service of many ports leaves the port as it is. */
+	/* Only the server's configured port maps back to the service's port. Any other port stays unchanged. */
 	nat->vip.port = service->port && nat->key.server_port == real->port ? service->port
 									    : nat->key.server_port;
 	return 1;

@@ -1,14 +1,22 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * second_connection: protects a TCP connection from a second one that its client opens from the same port.
+ * second_connection: protects a TCP connection to a multi-port NAT service from a second connection that the client
+ * opens from the same source port.
  *
- * in:       a client's SYN, FIN or reset to a service with many ports
- * out:      whether it belongs to another connection than its flow's entry does
+ * A connection entry is keyed by client address, client port and service. The key lacks the address and port that the
+ * client connected to. An FTP, all-ports or firewall mark service has many destinations, so C:5000 -> VIP:80 and C:5000
+ * -> VIP:443 map to the same entry. The two connections can usually share that entry. They cannot in two cases:
+ * - The entry has a local port (full NAT or the SYN proxy). That port is valid for only one port of the server.
+ * - Both connections lead to the same port of a NAT server, which cannot distinguish them.
+ *
+ * In these cases the first connection keeps the entry. The second connection's SYN, FIN and reset are dropped, so that
+ * they cannot change the entry's state. conn_select_real() (conn/connection.h) calls collision_check_second_conn() on
+ * the slow path of both hooks, before it updates the entry.
+ *
+ * in:       a client's SYN, FIN or reset to a multi-port service
+ * out:      whether the segment belongs to a different connection than the entry with its key
  * maps:     askers (read); those of lport_assign and collision
  * verdicts: none; the caller's is collision
- *
- * An entry's key has the service, but not the address and port that the client has connected to. Two connections can
- * share an entry, unless it has a local port, or both lead to the same port of a NAT server. Then the first one stays.
  */
 #ifndef SLUICE_SECOND_CONNECTION_H
 #define SLUICE_SECOND_CONNECTION_H
@@ -18,7 +26,10 @@
 #include "nat_vip.h"
 #include "../service/persist.h"
 
-/* May the entry's connection still carry data? A handshake is repeated after one second, and then after two. */
+/*
+ * Returns whether a connection in this state, idle for `idle` jiffies, may still carry data. A half-open connection
+ * counts for 4 s, because a handshake is retransmitted after one second and again after two more.
+ */
 static __always_inline bool state_may_carry_data(__u32 state, __s32 idle)
 {
 	if (state_is_half_open(state))
@@ -26,14 +37,19 @@ static __always_inline bool state_may_carry_data(__u32 state, __s32 idle)
 	return state_is_active(state) || state == ST_FIN_WAIT || state == ST_CLOSE_WAIT;
 }
 
-/* A server that is gone has no connection to protect, and would answer no probe. */
+/*
+ * Returns whether the server is removed, is past its drain deadline, or has failed without being drained. Such a server
+ * has no connection to protect, and would not respond to a probe.
+ */
 static __always_inline bool real_is_gone(struct real *real)
 {
 	return real->flags & (REAL_REMOVED | REAL_DRAIN_EXPIRED) ||
 	       (real->flags & (REAL_LOST | REAL_DRAINED)) == REAL_LOST;
 }
 
-/* Has the flow a local port, which was given for another port of its server than this one? */
+/*
+ * Returns whether the flow's entry has a local port that was allocated for a different server port than `server_port`.
+ */
 static __always_inline bool collision_lport_differs(struct flow *flow, struct conn_ref *ref,
 						    __u32 real_idx, __u16 server_port)
 {
@@ -47,7 +63,10 @@ static __always_inline bool collision_lport_differs(struct flow *flow, struct co
 	return lport && (READ_ONCE(lport->key) != flow->key || lport->port != conn_lport.port);
 }
 
-/* Has a firewall mark's client reached this port of the server by another destination than in nat_lookup_scratch()? */
+/*
+ * Returns whether the client of a firewall mark service has already reached this server port through a different VIP or
+ * port than the one in nat_lookup_scratch().
+ */
 static __always_inline bool collision_vip_differs(__u32 real_idx, __u16 server_port)
 {
 	struct nat_lookup *nat = nat_lookup_scratch();
@@ -62,7 +81,11 @@ static __always_inline bool collision_vip_differs(__u32 real_idx, __u16 server_p
 	       (found->port != nat->vip.port || !addr_equal(&found->address, &nat->vip.address));
 }
 
-/* The segment's ends are in nat_lookup_scratch(). keep_port: as in struct packet. */
+/*
+ * Returns whether the segment belongs to a second connection that cannot share the flow's entry. The segment's source
+ * and destination must be in nat_lookup_scratch(), and `keep_port` is the field of struct packet. The entry may be
+ * stale, so for a SYN the daemon is asked to probe the entry's server.
+ */
 __noinline int collision_is_second_conn(struct conn_request *req, __u32 keep_port)
 {
 	struct service *service = req ? TABLE_AT(services, req->flow.service_idx) : NULL;
@@ -88,13 +111,21 @@ __noinline int collision_is_second_conn(struct conn_request *req, __u32 keep_por
 		 !collision_vip_differs(meta & REAL_MASK, port))
 		return 0;
 	else if (service->persistence || !real->port)
-		port = 0; /* `askers` outlives connections: a reset from this port could close the entry of another one */
+		/*
+		 * The first connection's server port is uncertain, because entries of `askers` outlive their
+		 * connections. A probe to the wrong port would cause a reset that could close a live connection's
+		 * entry.
+		 */
+		port = 0;
 	if (req->event == EV_SYN)
 		collision_request_probe(ref.conn, req->flow.now, port);
 	return 1;
 }
 
-/* Other segments change no state, and lport_find_or_assign() drops them, so established connections pay nothing. */
+/*
+ * Returns whether the packet must be dropped as part of a second connection. Only a SYN, FIN or reset is checked, so
+ * that established connections pay nothing. Other segments change no state, and lport_find_or_assign() drops them.
+ */
 static __always_inline bool collision_check_second_conn(struct packet *pkt,
 							struct conn_request *req)
 {

@@ -1,32 +1,49 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * default_route: clients that only default routes lead to share one entry of recent_routes.
+ * default_route: lets the replies to all clients behind the default route share one entry of the route cache.
  *
- * in:       a reply of the fast path, its client
- * out:      its route
+ * A NAT reply needs a route to its client. route.h caches 256 routes per CPU, keyed by client address, so with many
+ * thousands of clients nearly every reply would miss the cache. Most of these clients are reached through the same
+ * default route. For them, this file replaces the client's address in the lookup by one stand-in address, which no
+ * route or rule distinguishes from those clients. The kernel still chooses the route, once per clock tick.
+ *
+ * The fast path of both hooks calls route_lookup_fast() for replies of NAT and full NAT. The slow path always looks up
+ * the client's own address.
+ *
+ * in:       a reply on the fast path, and its client's address
+ * out:      the route to the client
  * maps:     default_routes (read); those of route
  * verdicts: none
  *
- * The kernel still chooses the route in each tick, but for a stand-in: an address that no route or rule distinguishes
- * from these clients. Java says who they are (DefaultRoutes.java), and has to renew that, as it may be killed.
+ * The daemon writes the stand-in address, and bitmaps of the prefixes that may have a route of their own
+ * (DefaultRoutes.java). The daemon may be killed while the programs keep running, so this data is a lease that it must
+ * renew.
  */
 #ifndef SLUICE_DEFAULT_ROUTE_H
 #define SLUICE_DEFAULT_ROUTE_H
 
 #include "route.h"
 
-/* Three seconds; Java renews it each second. */
+/* How long the daemon's data stays valid: three seconds, in jiffies. The daemon renews it every second. */
 #define DEFAULT_ROUTE_LEASE (6 * config.half_second)
 
 #define IP6_FLOW_LABEL 0x000fffff
 
 static __always_inline __u64 route_prefix_bit(const __u64 *words, __u32 prefix)
 {
-	OPTIMIZER_HIDE_VAR(prefix); /* else clang cuts it before an exclusive or, after which Linux 6.1 knows no limit */
+	/*
+	 * Otherwise clang truncates the value before the caller's XOR, after which the verifier of Linux 6.1 no longer
+	 * knows its bounds.
+	 */
+	OPTIMIZER_HIDE_VAR(prefix);
 	return READ_ONCE(words[prefix / 64 % PREFIX_WORDS]) >> prefix % 64 & 1;
 }
 
-/* The stand-in for the client whose address begins with this word; 0: it has none. */
+/*
+ * Returns the stand-in address for a client, given the first 32 bits of the client's address. Returns NULL if the
+ * client needs its own lookup: its prefix may have another route, the lease has expired, or the host has IPsec
+ * policies.
+ */
 static __always_inline struct address *route_default_address(struct packet *pkt, __be32 client)
 {
 	__u32 family = pkt_is_ipv6(pkt), prefix = bpf_ntohl(client), renewed_at;
@@ -43,7 +60,10 @@ static __always_inline struct address *route_default_address(struct packet *pkt,
 	return &defaults->lookup_address;
 }
 
-/* The route of a reply to this client, of which IPv4 has one word; 0: leave it to the full program. */
+/*
+ * Returns the route for a reply to this client, or NULL if the slow path must handle the reply. For IPv4, only the
+ * first word of `client` is read.
+ */
 static __always_inline struct route *route_lookup_fast(struct packet *pkt,
 						       const struct address *client)
 {

@@ -1,19 +1,27 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * encap: the header that a packet gets in front on its way to a real server: IP in IP, GUE or GRE,
- * four pairs of families. Bytes as the kernel's IPVS makes them
- * (docs/development/ipvs.md#tunnels).
+ * encap: builds the outer headers for packets that are tunneled to a real server: IP in IP, GUE or GRE.
  *
- * in:       the frame after rewrite, its real server's number
- * out:      the outer header's bytes; the hook makes the room, as it knows the offloads
+ * With the tunnel forwarding method, the client's packet keeps its addresses and gets an outer IP header from the
+ * director to the server. The inner and the outer header can each be IPv4 or IPv6. The bytes are the same as those that
+ * the kernel's IPVS produces (docs/development/ipvs.md#tunnels).
+ *
+ * This file only computes the headers. The hooks (hooks/tc_write.h and hooks/xdp_write.h) enlarge the packet and copy
+ * them in, because only the hook knows the offloads. There are two ways to use the file:
+ * - encap_read_inner() and encap_build_header() handle every kind of tunnel.
+ * - encap_prepare_ipip() and encap_write_ipip() are a faster shortcut for IP in IP within one address family.
+ *
+ * in:       the frame after the rewrite stage, and its real server's index
+ * out:      the bytes of the outer headers
  * maps:     tunnels (read)
  * verdicts: none
  *
- * Checksums over the packet inside are had without reading it (RFC 1624's arithmetic): an IPv4
- * header sums up to nothing, and TCP or UDP with their checksum to the complement of their pseudo
- * header's sum. That holds for packets whose checksum the device is to complete, too. Where
- * the packet inside has none (UDP over IPv4 may, fragments do), or has IPv6 extensions, the outer UDP
- * header has none either, and GRE comes without; so it is with frames that the device will segment.
+ * The optional checksums of GUE and GRE cover the inner packet, but are computed without reading its payload (the
+ * arithmetic of RFC 1624). A valid IPv4 header sums to zero. A TCP or UDP packet, including its checksum, sums to the
+ * complement of its pseudo header's sum. That also holds if the device has yet to complete the inner checksum.
+ *
+ * The outer checksum is omitted where this method does not work: if the inner packet has no usable checksum (a
+ * fragment, or UDP over IPv4 without one), if it has IPv6 extension headers, or if the device will segment the frame.
  */
 #ifndef SLUICE_ENCAP_H
 #define SLUICE_ENCAP_H
@@ -25,29 +33,34 @@
 
 #define MAX_ENCAP_LEN (40 + 8 + 4)
 
-/* The kernel's net.ipv4.ip_local_port_range, from which GUE's source ports come. */
+/* The range of GUE's UDP source ports, which is the kernel's default net.ipv4.ip_local_port_range. */
 #define GUE_FIRST_PORT 32768
 #define GUE_PORT_COUNT 28232
 
 #define PROTOCOL_GRE 47
 
+/*
+ * The input and the output of encap_build_header(). The hook sets real_idx, and encap_read_inner() fills in the facts
+ * about the inner packet.
+ */
 struct encap {
 	__u32 real_idx;
-	__u32 inner_len; /* of the packet inside */
-	__u32 flow_hash;  /* a hash */
-	__u32 sum;   /* of the packet inside */
-	__u32 length; /* out: of the header; 0: it cannot be made */
-	__u8 inner_ipv6;   /* the packet inside */
+	__u32 inner_len; /* length of the inner packet in bytes, including its IP header */
+	__u32 flow_hash;  /* hash of the inner addresses and ports; selects GUE's source port */
+	__u32 sum;   /* one's complement sum of the inner packet; valid if sum_known is set */
+	__u32 length; /* output: length of `header` in bytes; 0 if it cannot be built */
+	__u8 inner_ipv6;   /* 1 if the inner packet is IPv6; tos, ttl and df come from that packet too */
 	__u8 tos;
 	__u8 ttl;
 	__u8 df;
-	__u8 sum_known; /* sum is known */
-	__u8 outer_ipv6;   /* out */
-	__u8 kind;     /* out: TUNNEL_… */
+	__u8 sum_known; /* 1 if `sum` could be derived from the inner headers */
+	__u8 outer_ipv6;   /* output: 1 if the outer header is IPv6 */
+	__u8 kind;     /* output: the type of tunnel, TUNNEL_… */
 	__u8 spare;
 	__u32 header[MAX_ENCAP_LEN / 4 + 1];
 };
 
+/* Folds a 64-bit sum into a 16-bit one's complement sum. The result is not inverted. */
 static __always_inline __u16 csum_fold(__u64 sum)
 {
 	sum = (sum & 0xffffffff) + (sum >> 32);
@@ -57,7 +70,10 @@ static __always_inline __u16 csum_fold(__u64 sum)
 	return sum;
 }
 
-/* RFC 6040's compatibility mode, as IPVS has it: what is marked inside is only capable outside. */
+/*
+ * Returns the TOS byte of the outer header. It is a copy of the inner one, except that the ECN mark "congestion
+ * experienced" becomes ECT(0). This is how IPVS applies RFC 6040.
+ */
 static __always_inline __u8 encap_outer_tos(__u8 tos)
 {
 	return (tos & 3) == 3 ? (tos & ~3) | 2 : tos;
@@ -99,7 +115,10 @@ static __always_inline void encap_write_ipv6(struct encap *encap, struct tunnel 
 	__builtin_memcpy(&ip->daddr, &tunnel->address, sizeof(ip->daddr));
 }
 
-/* UDP and the four bytes of GUE (draft-ietf-intarea-gue, version 0, no flags). */
+/*
+ * Writes the UDP header and the four bytes of GUE (draft-ietf-intarea-gue, version 0, no flags) to `to`. `inner` is the
+ * protocol number of the inner packet.
+ */
 static __always_inline void encap_write_gue(struct encap *encap, struct tunnel *tunnel, __u32 *to,
 					    __u8 inner)
 {
@@ -119,7 +138,10 @@ static __always_inline void encap_write_gue(struct encap *encap, struct tunnel *
 	to[1] = length | (__u32)(check ?: 0xffff) << 16;
 }
 
-/* RFC 2784. */
+/*
+ * Writes the GRE header (RFC 2784) to `to`. It has a checksum if the tunnel asks for one and the inner packet's sum is
+ * known.
+ */
 static __always_inline void encap_write_gre(struct encap *encap, struct tunnel *tunnel, __u32 *to)
 {
 	__u32 type = bpf_htons(encap->inner_ipv6 ? ETH_P_IPV6 : ETH_P_IP);
@@ -132,18 +154,21 @@ static __always_inline void encap_write_gre(struct encap *encap, struct tunnel *
 	to[1] = (__u16)~csum_fold((__u64)encap->sum + to[0]);
 }
 
-/* IP in IP of one family alone, which most tunnels are; the family is a constant. */
+/*
+ * The outer header's length for IP in IP within one address family, which is the most common tunnel. `family` is a
+ * compile-time constant.
+ */
 #define IPIP_HEADER_LEN(family) ((family) == FAMILY_IPV6 ? sizeof(struct ipv6hdr) : sizeof(struct iphdr))
 
 /*
- * The outer header, but IPv6's addresses, which follow as the tunnel has them. All of it is made
- * before the packet gets room for it: the processor does both at once.
+ * A prepared outer header for IP in IP. For IPv6 it lacks the addresses, which are copied straight from struct tunnel.
+ * The header is computed before the packet is enlarged, so that the CPU can overlap the two steps.
  */
 struct ipip_header {
 	__u32 word[5];
 };
 
-/* Is it such a tunnel, for packets of this family? */
+/* Returns whether the tunnel is IP in IP with an outer header of the given family, so that the shortcut applies. */
 static __always_inline bool encap_is_ipip(struct tunnel *tunnel, __u32 family)
 {
 	return tunnel && tunnel->kind == TUNNEL_IPIP && tunnel->ipv6 == (family == FAMILY_IPV6);
@@ -180,7 +205,10 @@ static __always_inline void encap_prepare_ipip6(struct ipip_header *outer, struc
 	OPTIMIZER_HIDE_VAR(outer->word[1]);
 }
 
-/* 0: the packet would become too long. */
+/*
+ * Computes the outer header for the inner IP header at `ip`. Returns 0 if the encapsulated packet would exceed 65,535
+ * bytes.
+ */
 static __always_inline int encap_prepare_ipip(struct ipip_header *outer, void *ip,
 					      struct tunnel *tunnel, __u32 family)
 {
@@ -193,6 +221,7 @@ static __always_inline int encap_prepare_ipip(struct ipip_header *outer, void *i
 	return bpf_ntohs(((struct iphdr *)ip)->tot_len) <= 0xffff - sizeof(struct iphdr);
 }
 
+/* Copies a prepared header to `to`, the space that the hook has made in front of the inner packet. */
 static __always_inline void encap_write_ipip(__u32 *to, struct ipip_header *outer,
 					     struct tunnel *tunnel, __u32 family)
 {
@@ -212,7 +241,10 @@ static __always_inline void encap_write_ipip(__u32 *to, struct ipip_header *oute
 	to[4] = outer->word[4];
 }
 
-/* Verified once, by itself. */
+/*
+ * Builds the outer headers in encap->header, and sets encap->length. The length stays 0 if the encapsulated packet
+ * would exceed 65,535 bytes. Always returns 0. This is a global function so that the verifier checks it only once.
+ */
 __noinline int encap_build_header(struct encap *encap)
 {
 	struct tunnel *tunnel;
@@ -259,7 +291,10 @@ __noinline int encap_build_header(struct encap *encap)
 	return 0;
 }
 
-/* The sum of the packet inside from its headers alone, where they have all it takes. */
+/*
+ * Derives the sum of an inner IPv4 packet from its headers alone, and sets sum_known if that is possible. `header` is
+ * the IP header's length in bytes.
+ */
 static __always_inline void encap_inner_sum4(struct encap *encap, struct iphdr *ip, __u32 header,
 					     void *end)
 {
@@ -291,7 +326,9 @@ static __always_inline void encap_inner_sum6(struct encap *encap, struct ipv6hdr
 	if (ip->nexthdr != IPPROTO_TCP && ip->nexthdr != IPPROTO_UDP &&
 	    ip->nexthdr != IPPROTO_ICMPV6)
 		return;
-	/* The addresses are in both sums, once as they are and once as their complement. */
+	/*
+	 * The addresses cancel out: the IPv6 header adds them, and the complement of the pseudo header subtracts them.
+	 */
 	encap->sum = csum_fold((__u64)word[0] + word[1] + (__u16)~csum_fold(pseudo));
 	encap->sum_known = 1;
 }
@@ -334,7 +371,10 @@ static __always_inline bool encap_read_inner6(struct encap *encap, struct ipv6hd
 	return true;
 }
 
-/* Collects from a frame all that the outer header is made of; 0: it has no such packet. */
+/*
+ * Reads everything from the frame that the outer headers depend on. Returns false if the frame is truncated, or is
+ * neither IPv4 nor IPv6.
+ */
 static __always_inline bool encap_read_inner(struct encap *encap, void *data, void *end)
 {
 	struct iphdr *ip = data + sizeof(struct ethhdr);

@@ -1,24 +1,27 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * fragment: sends later fragments to the server that got the datagram's first one.
+ * fragment: forwards the later fragments of an IP datagram the same way as its first fragment.
+ *
+ * Only the first fragment contains the ports, so only that fragment can be matched to a service and a connection. It is
+ * processed like any other packet, and frag_track_first() then stores its server under the datagram's addresses,
+ * protocol and identification. frag_lookup() finds that entry for the later fragments, so a datagram is never split
+ * between servers. The same applies to a NAT server's fragmented reply, whose entry holds the VIP. Nothing is
+ * reassembled: fragments are forwarded as they arrive. The slow path of both hooks calls the two functions
+ * (pipeline.h).
  *
  * in:       eth, ip; for a first fragment also the results of the other stages
- * out:      real, real_idx, service; new_address of a reply
+ * out:      real, real_idx, service_idx; for a reply also new_address
  * maps:     fragments (read, write), reals, services (read)
- * verdicts: fragment (its first one was not seen), removed, broken
+ * verdicts: fragment (the first fragment was not seen), removed, broken
  *
- * Only the first fragment has ports. It is processed like any packet and stores the datagram's server,
- * which the others follow, so a datagram is never split between servers. Nothing is reassembled:
- * fragments are forwarded as they came.
+ * A later fragment that overtakes the first one finds no entry. Without ports it cannot be distinguished from a
+ * fragment that is not meant for any service, so it passes to the host's stack. The stack keeps it until reassembly
+ * times out, and the sender has to repeat the datagram. IPVS would wait for the first fragment instead. Such reordering
+ * is rare: senders emit fragments in order, and networks and receive queues hash all fragments of a datagram alike.
  *
- * A later fragment that overtakes its first one finds nothing and passes to the host's stack, like
- * one of a datagram that is not ours: without a port nobody can tell. The stack keeps it until its
- * reassembly times out, and the sender repeats the datagram. Senders emit fragments in order, and
- * networks and receive queues hash them alike, as they have no ports; so this is rare. IPVS would
- * wait.
- *
- * The map forgets the oldest first. Only a first fragment that was forwarded makes an entry, and an
- * entry counts for 30 s, the time that hosts wait for fragments (RFC 791's identification comes again).
+ * Only a first fragment that is forwarded creates an entry, and a full map evicts the oldest entries first. An entry is
+ * valid for 30 s, which is how long hosts wait for fragments. After that, the sender may reuse the identification (RFC
+ * 791).
  */
 #ifndef SLUICE_FRAGMENT_H
 #define SLUICE_FRAGMENT_H
@@ -27,7 +30,7 @@
 #include "../../include/maps.h"
 #include "../conn/connection.h"
 
-/* config.half_second is half a second. */
+/* The lifetime of an entry: 30 s, in units of config.half_second. */
 #define FRAG_TIMEOUT_HALF_SECONDS 60
 
 static __always_inline void frag_key_init(struct packet *pkt, struct frag_key *key)
@@ -46,6 +49,7 @@ static __always_inline void frag_key_init(struct packet *pkt, struct frag_key *k
 	key->protocol = pkt->ip->protocol;
 }
 
+/* Returns whether more fragments follow this packet. Only valid for a packet that has ports. */
 static __always_inline bool frag_is_first(struct packet *pkt)
 {
 	return pkt_is_ipv6(pkt) ? pkt->frag_id : pkt->ip->frag_off & bpf_htons(IP_MORE_FRAGMENTS);
@@ -61,6 +65,7 @@ static __always_inline struct frag_scratch *frag_scratch(void)
 	return SCRATCH(SCRATCH_FRAG, struct frag_scratch);
 }
 
+/* Writes the key and the entry from frag_scratch() to the map. Always returns 0. */
 __noinline int frag_store_entry(void)
 {
 	struct frag_scratch *frag = frag_scratch();
@@ -70,7 +75,10 @@ __noinline int frag_store_entry(void)
 	return 0;
 }
 
-/* Stores the server of this first fragment for the others. */
+/*
+ * Stores the server of a first fragment for the later fragments. `nat` is NAT_DESTINATION for a request, and NAT_SOURCE
+ * for a reply, whose VIP is stored too.
+ */
 static __always_inline void frag_track_first(struct packet *pkt, __u32 nat)
 {
 	struct frag_scratch *frag = frag_scratch();
@@ -90,7 +98,10 @@ static __always_inline void frag_track_first(struct packet *pkt, __u32 nat)
 	frag_store_entry();
 }
 
-/* VERDICT_CONTINUE for one to a server, or VERDICT_REPLY for one from a server. */
+/*
+ * Finds the server of a later fragment. Returns VERDICT_CONTINUE if the fragment goes to that server, VERDICT_REPLY if
+ * it comes from that server, and otherwise the fragment's verdict.
+ */
 static __always_inline __u32 frag_lookup(struct packet *pkt)
 {
 	struct frag_scratch *frag = frag_scratch();
@@ -106,13 +117,16 @@ static __always_inline __u32 frag_lookup(struct packet *pkt)
 	entry = bpf_map_lookup_elem(&fragments, &frag->key);
 	if (!entry ||
 	    clock_now() - entry->last_seen > config.half_second * FRAG_TIMEOUT_HALF_SECONDS)
-		/* It may go to a local port: hooks/…_full_nat.h looks, and has the last word. */
+		/*
+		 * The fragment may be part of a full NAT reply. VERDICT_NO_SERVICE sends it to the program that checks
+		 * for that and decides the final verdict (hooks/tc_fnat.h, hooks/xdp_fnat.h).
+		 */
 		return config.features & FEATURE_FNAT ? VERDICT_NO_SERVICE : VERDICT_FRAGMENT;
 	real_idx = entry->real_idx;
 	pkt->real_idx = real_idx;
 	pkt->service_idx = entry->service_idx;
 	pkt->real = TABLE_AT(reals, real_idx);
-	/* The number may have gone to another service's server meanwhile. */
+	/* The index may have been reassigned to another service's server since the first fragment. */
 	if (!pkt->real || pkt->real->service_idx != pkt->service_idx)
 		return VERDICT_REMOVED;
 	if (pkt->real->flags & REAL_REMOVED)

@@ -1,17 +1,23 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * fragment_send: sends a packet as IPv4 fragments (RFC 791), if it exceeds the MTU and has no DF.
+ * fragment_send: splits an IPv4 packet into fragments (RFC 791) and sends them.
  *
- * in:       the final frame; the MTU; the device
- * out:      its fragments, sent; the action for the last one
+ * Forwarded packets bypass the kernel's IP stack, so the data plane must itself fragment a packet that exceeds the next
+ * hop's MTU and does not have the DF flag. An example is a 4,000-byte UDP datagram that arrives on a jumbo-frame link
+ * and leaves on a link with an MTU of 1,500. frag_send4() is the last step for such a packet on the slow path, called
+ * from hooks/tc_fragments.h. Only tc can clone a packet, so XDP hands these packets over to tc (include/xdp_to_tc.h).
+ *
+ * The payload beyond the first fragment is copied to a per-CPU buffer. The packet is then turned into one fragment
+ * after the other. A clone is sent for each fragment except the last, for which the packet itself is redirected.
+ * Segmentation and checksum offloads must already have been resolved (hooks/tc_gso.h).
+ *
+ * in:       the completely rewritten frame, the MTU, and the outgoing device
+ * out:      all fragments but the last are sent; the tc action that sends the last one
  * maps:     fragment_tails
  * verdicts: none; the packet's own verdict is counted
  *
- * Only tc can clone a packet, so XDP hands such packets to it (xdp_to_tc.h). All that follows the first
- * fragment is copied to a map; then the packet itself becomes one fragment after the other. Offloads
- * must have been ended (hooks/tc_gso.h).
- * Writes with helpers only: the kernel copies every packet of a program that writes directly while a
- * socket listens on the device.
+ * This file writes to the packet only through BPF helpers. If a program writes directly, the kernel copies every packet
+ * for it while a socket, such as tcpdump's, listens on the device.
  */
 #ifndef SLUICE_FRAGMENT_SEND_H
 #define SLUICE_FRAGMENT_SEND_H
@@ -21,30 +27,38 @@
 #include "../../include/maps.h"
 #include "parse.h"
 
-/* A jumbo frame has at most so many bytes behind the first fragment. A power of two. */
+/*
+ * The maximum payload beyond the first fragment, in bytes, which is enough for a jumbo frame. Must be a power of two.
+ */
 #define FRAG_TAIL_BYTES 8192
 #define MAX_FRAGMENTS 16
 
 /*
- * No frame can be cut short of the kernel's transport header. That may lie behind a tunnel's header and the one
- * inside, so a last fragment that is shorter gets padding up to this length.
+ * The kernel refuses to trim a frame so far that the original transport header would be cut off. That header may follow
+ * both a tunnel header and an inner IP header. If trimming fails for a short last fragment, the frame is padded to this
+ * length instead.
  */
 #define FRAG_PADDED_BYTES 128
 
+/*
+ * The per-CPU copy of the payload beyond the first fragment. It has twice the needed size, because the verifier bounds
+ * an offset and a length separately.
+ */
 struct fragment_tail {
 	__u8 bytes[2 * FRAG_TAIL_BYTES];
 };
 PERCPU_MAP(fragment_tails, struct fragment_tail, 1);
 
+/* How one packet is divided. Written by frag_plan_init(). */
 struct frag_plan {
-	__u32 header_len;  /* bytes */
-	__u32 payload_len; /* bytes of all fragments */
-	__u32 frag_payload_len;   /* bytes of each but the last */
-	__u32 offset;  /* of the packet, which may be a fragment itself */
-	__u32 more;    /* likewise */
+	__u32 header_len;  /* length of the IP header, in bytes */
+	__u32 payload_len; /* payload bytes of all fragments together */
+	__u32 frag_payload_len;   /* payload bytes of each fragment but the last; a multiple of 8 */
+	__u32 offset;  /* the packet's own fragment offset, in units of 8 bytes: it may be a fragment itself */
+	__u32 more;    /* nonzero if the packet itself has the "more fragments" flag */
 };
 
-/* 0: the packet cannot be fragmented. */
+/* Computes how to divide the packet for this MTU. Returns false if the packet already fits or cannot be fragmented. */
 static __always_inline bool frag_plan_init(struct frag_plan *layout, struct __sk_buff *skb,
 					   __u32 mtu)
 {
@@ -65,7 +79,10 @@ static __always_inline bool frag_plan_init(struct frag_plan *layout, struct __sk
 	       layout->payload_len - layout->frag_payload_len <= FRAG_TAIL_BYTES;
 }
 
-/* Writes the IP header of the fragment at this place. */
+/*
+ * Sets the total length and the fragment offset field (with its flags) of the IP header, and updates the header
+ * checksum. Returns 0 on failure.
+ */
 __noinline int frag_write_header(struct __sk_buff *skb, __u32 bytes, __u32 frag_off)
 {
 	__u16 length = bpf_htons(bytes), offset = bpf_htons(frag_off);
@@ -81,8 +98,9 @@ __noinline int frag_write_header(struct __sk_buff *skb, __u32 bytes, __u32 frag_
 }
 
 /*
- * Turns the packet into a fragment: so many bytes of headers and of payload, from this place of the tail on.
- * Not static, so that it is verified once, and not for each fragment.
+ * Turns the packet into a later fragment: keeps its first `header_len` bytes, and appends `bytes` of the saved payload,
+ * beginning at `tail_offset`. Returns 0 on failure. This is a global function so that the verifier checks it once, and
+ * not once per fragment.
  */
 __noinline int frag_fill_payload(struct __sk_buff *skb, __u32 header_len, __u32 bytes,
 				 __u32 tail_offset)
@@ -102,6 +120,10 @@ __noinline int frag_fill_payload(struct __sk_buff *skb, __u32 header_len, __u32 
 				    tail->bytes + (tail_offset & (FRAG_TAIL_BYTES - 1)), length, 0);
 }
 
+/*
+ * Sends the packet out of the device `ifindex` in fragments of at most `mtu` bytes. Returns the tc action that sends
+ * the last fragment, or TC_ACT_SHOT on failure.
+ */
 __noinline int frag_send4(struct __sk_buff *skb, __u32 mtu, __u32 ifindex)
 {
 	__u32 zero = 0, done = 0, frag_payload_len, header_len;
@@ -123,7 +145,7 @@ __noinline int frag_send4(struct __sk_buff *skb, __u32 mtu, __u32 ifindex)
 		__u32 last = layout.payload_len - done <= layout.frag_payload_len;
 
 		frag_payload_len = last ? layout.payload_len - done : layout.frag_payload_len;
-		/* The first fragment is there: only the rest has to go. */
+		/* The first fragment's payload is already in place, so for that fragment the packet is only trimmed. */
 		if (done ? !frag_fill_payload(skb, header_len, frag_payload_len,
 					      done - layout.frag_payload_len)
 			 : bpf_skb_change_tail(skb, header_len + frag_payload_len, 0))

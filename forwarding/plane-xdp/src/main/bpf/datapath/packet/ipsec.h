@@ -1,31 +1,41 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * ipsec: packets that the kernel may have to encrypt.
+ * ipsec: detects packets that the kernel may have to encrypt.
  *
- * in:       an address
- * out:      whether a policy of the kernel's (ip xfrm policy, direction out) may be for it
+ * The data plane sends packets straight to a device and bypasses the kernel's IPsec policies (`ip xfrm policy`,
+ * direction out). If a policy demands encryption toward a server or a client, the packet would leave in clear text. So
+ * the stages that send packets ask this file first: rewrite.h for requests, route.h for replies, and the ICMP code. A
+ * packet that may match a policy is handed to the kernel, which knows the exact policies and has the keys. Where that
+ * is impossible, the packet is dropped.
+ *
+ * in:       an address of the packet
+ * out:      whether an outbound IPsec policy may apply to the packet
  * maps:     access (read)
- * verdicts: ipsec, of those who ask
+ * verdicts: none; the callers' is ipsec
  *
- * The lists are Java's (Ipsec.java) and name too many rather than too few: such packets are
- * given to the kernel, which knows its policies exactly and has the keys. Nothing is asked on a machine
- * without policies.
+ * The daemon derives lists of prefixes from the policies (Ipsec.java). The lists may match too many packets, but never
+ * too few. On a host without policies, FEATURE_IPSEC is clear and no lookup is made.
  */
 #ifndef SLUICE_IPSEC_H
 #define SLUICE_IPSEC_H
 
 #include "../../include/maps.h"
 
-/* The lists, as services of `access` that cannot be; IPv6 has the next number. */
-#define IPSEC_TO (MAX_SERVICES + 2)   /* who gets packets from virtual addresses, and such servers */
-#define IPSEC_FROM (MAX_SERVICES + 4) /* whose packets to a server with HOP_IPSEC */
+/*
+ * The prefix lists are stored in the trie `access`, under service indexes that no service can have. Each constant is
+ * the index of the IPv4 list, and the IPv6 list has the next index.
+ */
+/* destinations for which a policy may cover packets from a VIP, and servers that a policy may cover */
+#define IPSEC_TO (MAX_SERVICES + 2)
+#define IPSEC_FROM (MAX_SERVICES + 4) /* sources whose packets to a server with HOP_IPSEC a policy may cover */
 
 /*
- * By so much encryption makes a packet longer, at most: a header of IPv6, UDP, ESP with its vector, padding
- * and checksum.
+ * The maximum number of bytes that encryption adds to a packet: an IPv6 header, a UDP header, and ESP with its
+ * initialization vector, padding and integrity check value.
  */
 #define IPSEC_BYTES 128
 
+/* Returns whether the address matches `list`, which is IPSEC_TO or IPSEC_FROM. */
 __noinline int ipsec_is_listed(const struct address *address, __u32 family, __u32 list)
 {
 	struct access_key key = {};
@@ -42,7 +52,10 @@ __noinline int ipsec_is_listed(const struct address *address, __u32 family, __u3
 	return listed && *listed;
 }
 
-/* packet_address: the address in a packet; the family is a constant. */
+/*
+ * Returns whether the host has IPsec policies and the address matches `list`. `packet_address` points to an address as
+ * an IP header stores it: 4 or 16 bytes, depending on `family`, which is a compile-time constant.
+ */
 static __always_inline int ipsec_may_apply(const void *packet_address, __u32 family, __u32 list)
 {
 	struct address address = {};
@@ -56,11 +69,11 @@ static __always_inline int ipsec_may_apply(const void *packet_address, __u32 fam
 	return ipsec_is_listed(&address, family, list);
 }
 
-/* May the kernel have to encrypt a packet from this sender to a server with HOP_IPSEC? */
+/* Returns whether the kernel may have to encrypt a request from `sender` to a server whose next hop has HOP_IPSEC. */
 static __always_inline bool ipsec_may_apply_to_request(struct real *real, __u32 family,
 						       const void *sender)
 {
-	/* A tunnel's sender is this machine, and Java knows. */
+	/* A tunneled packet has this host as its source, which the daemon has considered when it set HOP_IPSEC. */
 	return real->method == METHOD_TUN || ipsec_may_apply(sender, family, IPSEC_FROM);
 }
 

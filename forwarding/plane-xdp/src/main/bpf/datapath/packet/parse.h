@@ -1,15 +1,24 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * parse: finds the headers, ports and event of a TCP, UDP or SCTP packet.
+ * parse: parses the Ethernet, IP and transport headers of a TCP, UDP or SCTP packet.
+ *
+ * This is the first stage of the slow path at both hooks, which runs it through headers.h. Unlike the fast path, it
+ * handles IPv4 options, IPv6 extension headers and fragments. The entry points are parse_frame4() and parse_frame6().
+ * Besides the ports, the parser extracts the packet's event, such as EV_SYN or EV_FIN, which drives the connection's
+ * state machine.
+ *
+ * Unless noted otherwise, each parse function returns VERDICT_CONTINUE on success. Any other result says why the packet
+ * has no usable ports.
  *
  * in:       data, data_end, frame_bytes
  * out:      eth, ip or ip6, l4, ports, protocol, event, ip_bytes
  * maps:     none
  * verdicts: not_ip, truncated, malformed, fragment, icmp, other_protocol
  *
- * Frames with a VLAN tag do not get here (hooks/tc_ingress.h).
- * A first fragment is like any packet here; a later one has no ports, fragment.h goes on with it.
- * The IPv4 header's checksum is not verified: it is updated incrementally, so a wrong one stays wrong and
+ * Frames with a VLAN tag never reach the parser (hooks/tc_ingress.h). A first fragment is parsed like any other packet.
+ * A later fragment has no ports, and fragment.h handles it.
+ *
+ * The IPv4 header checksum is not verified. It is only ever updated incrementally, so a wrong checksum stays wrong and
  * the real server drops the packet.
  */
 #ifndef SLUICE_PARSE_H
@@ -20,6 +29,7 @@
 
 #include "sctp.h"
 
+/* Not a real verdict: the stage has succeeded, and the packet continues to the next stage. */
 #define VERDICT_CONTINUE VERDICT_COUNT
 
 #define IP_MORE_FRAGMENTS_OR_OFFSET 0x3fff
@@ -34,9 +44,9 @@
 #define IP6_FRAGMENT 44
 #define IP6_DESTINATION 60
 
-/* Packets with more extension headers go to the stack. */
+/* Packets with more extension headers than this are passed to the host's stack. */
 #define MAX_IPV6_EXTENSIONS 6
-/* IPv6 header and extensions together; a power of two. */
+/* The IPv6 header and its extension headers together must be shorter than this many bytes. Must be a power of two. */
 #define EXTENSION_BYTES 256
 
 static __always_inline __u32 parse_tcp(struct packet *pkt, void *cursor)
@@ -89,7 +99,10 @@ static __always_inline bool proto_is_balanced(__u32 protocol)
 	return protocol == IPPROTO_TCP || protocol == IPPROTO_UDP || protocol == IPPROTO_SCTP;
 }
 
-/* AH and ESP go where the key exchange between the same addresses went, as in IPVS. */
+/*
+ * Returns whether the protocol is AH or ESP, which have no ports. As in IPVS, such a packet goes to the same server as
+ * the IKE key exchange between the same addresses, so parse_ipsec() treats it as UDP from and to port 500.
+ */
 static __always_inline bool proto_is_ipsec(__u32 protocol)
 {
 	return protocol == IPPROTO_ESP || protocol == IPPROTO_AH;
@@ -106,7 +119,10 @@ static __always_inline __u32 parse_ipsec(struct packet *pkt)
 	return VERDICT_CONTINUE;
 }
 
-/* Ports and event of the protocol above IP, which is behind so many bytes of headers. */
+/*
+ * Parses the transport header at `cursor`, and sets the ports and the event. `header_bytes` is the length of the IP
+ * header, including options or extension headers.
+ */
 static __always_inline __u32 parse_l4(struct packet *pkt, void *cursor, __u32 header_bytes)
 {
 	pkt->l4 = cursor;
@@ -156,8 +172,10 @@ static __always_inline __u32 parse_ipv4(struct packet *pkt, void *cursor)
 }
 
 /*
- * The headers before the layer above (RFC 8200, section 4), whose bytes are counted. A datagram in one
- * fragment (RFC 6946) is whole. It does not move a pointer: the verifier would walk every length.
+ * Skips the IPv6 extension headers (RFC 8200, section 4), beginning with the type `next`, and advances *l4_offset to
+ * the transport header. Sets pkt->frag_id for a fragment. An atomic fragment (RFC 6946) counts as an unfragmented
+ * packet. The loop advances an offset instead of a pointer, because the verifier would otherwise explore every possible
+ * length.
  */
 static __always_inline __u32 parse_ipv6_extensions(struct packet *pkt, __u32 *l4_offset, __u32 next)
 {
@@ -212,7 +230,10 @@ static __always_inline __u32 parse_ipv6(struct packet *pkt, void *cursor)
 		return VERDICT_TRUNCATED;
 	pkt->ip6 = ip;
 	verdict = parse_ipv6_extensions(pkt, &offset, ip->nexthdr);
-	/* Else the verifier would check the rest once for every length. */
+	/*
+	 * Hide the offset's value from the verifier, which would otherwise check the following code once for every
+	 * length.
+	 */
 	offset += (__u32)verifier_opaque_zero(pkt->ip_bytes);
 	pkt->header_len = offset;
 	if (verdict != VERDICT_CONTINUE)
@@ -221,7 +242,10 @@ static __always_inline __u32 parse_ipv6(struct packet *pkt, void *cursor)
 	return parse_l4(pkt, (void *)ip + offset, offset);
 }
 
-/* The type of what is in the frame; the cursor stands there. 0: it ends before. */
+/*
+ * Returns the frame's EtherType in network order, and moves the cursor past the Ethernet header. Returns 0 if the frame
+ * is too short.
+ */
 static __always_inline __u16 parse_ethernet(struct packet *pkt, void **cursor)
 {
 	struct ethhdr *eth = pkt_pull_header(cursor, pkt->data_end, sizeof(*eth));
@@ -229,11 +253,11 @@ static __always_inline __u16 parse_ethernet(struct packet *pkt, void **cursor)
 	if (!eth)
 		return 0;
 	pkt->eth = eth;
-	/* The struct is packed: its own field would be read byte by byte. */
+	/* struct ethhdr is packed, so clang would read its field h_proto byte by byte. */
 	return *((__u16 *)eth + 6);
 }
 
-/* IPv4; what is of the other family is for the other program. */
+/* Parses a frame as IPv4. An IPv6 frame gets VERDICT_NOT_IP, because each family has its own program. */
 static __always_inline __u32 parse_frame4(struct packet *pkt)
 {
 	void *cursor = pkt->data;

@@ -1,9 +1,19 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * pipeline: the stages of the full program, the same for both hooks:
- * parse -> service -> connection (-> schedule) -> rewrite; the hook sends the packet out.
- * A NAT server's reply: parse -> nat_reply -> rewrite.
- * A later fragment: parse -> fragment -> rewrite. An ICMP error: parse -> icmp.
+ * pipeline: the slow path, which takes a packet through all stages from parsing to rewriting.
+ *
+ * The first program at each hook is the fast path (hooks/fast_path.h), which handles only common packets. It tail-calls
+ * the slow path for all others, such as fragments, packets with IP options, and the first packet of a UDP flow. The XDP
+ * and tc programs then both call slow_process(), which is compiled once per address family. That function returns a
+ * verdict, and the hook sends the packet, passes it to the host's stack, or drops it.
+ *
+ * The stages communicate through struct packet. A stage returns VERDICT_CONTINUE to go on, or a verdict that ends the
+ * processing. Packets take these routes, where each stage has a header file of the same name:
+ *
+ *   a client's request:    parse -> service -> connection (-> schedule, if it is new) -> rewrite
+ *   a NAT server's reply:  parse -> nat_reply -> rewrite
+ *   a later fragment:      parse -> fragment -> rewrite
+ *   an ICMP error:         parse -> icmp, which the hook runs as a separate program
  */
 #ifndef SLUICE_PIPELINE_H
 #define SLUICE_PIPELINE_H
@@ -21,8 +31,9 @@
 #include "trace.h"
 
 /*
- * A packet that matches a firewall mark's rule may be a server's reply, too; IPVS checks for
- * replies first.
+ * Returns whether to check if the packet is a NAT server's reply. `verdict` is the result of the service lookup. A
+ * packet that matches no service may be a reply. So may a packet that matches a firewall mark rule, and as in IPVS the
+ * check for a reply then takes precedence.
  */
 static __always_inline bool slow_may_be_reply(struct packet *pkt, __u32 verdict)
 {
@@ -37,7 +48,10 @@ static __always_inline bool slow_may_be_reply(struct packet *pkt, __u32 verdict)
 	return service && service->mark;
 }
 
-/* Is this the MAC address of another director? Its first four and its last two bytes, as the frame has them. */
+/*
+ * Returns whether a MAC address belongs to another director. `head` holds its first four bytes and `tail` its last two,
+ * in the byte order of the frame.
+ */
 __noinline int slow_is_director_mac(__u32 head, __u32 tail)
 {
 	struct access_key key = { .bits = 32 + 48,
@@ -48,8 +62,9 @@ __noinline int slow_is_director_mac(__u32 head, __u32 tail)
 }
 
 /*
- * With direct routing, only the source MAC shows that another director has already chosen this machine as the server.
- * Such a packet goes to the stack: forwarded again, it could circle between the directors.
+ * Returns whether the frame was sent by another director. With direct routing, only the source MAC shows that another
+ * director has already chosen this host as the real server. Such a packet must go to the host's stack. If it were
+ * forwarded again, it could loop between the directors.
  */
 static __always_inline bool slow_is_from_director(struct packet *pkt)
 {
@@ -58,7 +73,7 @@ static __always_inline bool slow_is_from_director(struct packet *pkt)
 	return slow_is_director_mac(source[0] | (__u32)source[1] << 16, source[2]);
 }
 
-/* Have we just sent this SYN to a server on another machine? */
+/* Returns whether this director has forwarded the flow's SYN to a server on another host within the last 1/16 s. */
 __noinline int slow_was_just_forwarded(struct conn_request *req)
 {
 	struct real *real;
@@ -76,8 +91,12 @@ __noinline int slow_was_just_forwarded(struct conn_request *req)
 }
 
 /*
- * The verdict for a packet from another director. One that has just booted lacks the VIP, and routes our SYN back if
- * it forwards. Served here, that connection would break when the VIP arrives there. The client repeats a dropped SYN.
+ * Returns the verdict for a packet from another director. That is normally VERDICT_NO_SERVICE, which passes the packet
+ * to the local server.
+ *
+ * The exception is a SYN that this director has just forwarded. A director that has just booted does not have the VIP
+ * yet, and routes the SYN back if IP forwarding is on. If the local server accepted that connection, it would break as
+ * soon as the other director gets the VIP. So the SYN is dropped, and the client retransmits it.
  */
 static __always_inline __u32 slow_director_verdict(struct packet *pkt)
 {
@@ -90,8 +109,13 @@ static __always_inline __u32 slow_director_verdict(struct packet *pkt)
 }
 
 /*
- * A service may be in force only while its address is local. Without forwarding the kernel does not say:
- * the packet is dropped, as the stack would drop it, or reset its connection if the address has just come.
+ * Checks whether the matched service applies to this packet. Returns VERDICT_CONTINUE if it does, and otherwise the
+ * packet's verdict.
+ *
+ * A service with SERVICE_LOCAL_SERVER does not apply to frames from other directors. A service with SERVICE_BY_ROUTE
+ * applies only while its VIP is a local address, which a route lookup shows. If IP forwarding is off, the lookup gives
+ * no result, and the packet is dropped. The stack would either drop it too or, if the VIP has just been added, reset
+ * its connection.
  */
 static __always_inline __u32 slow_check_service_active(struct packet *pkt)
 {
@@ -110,9 +134,9 @@ static __always_inline __u32 slow_check_service_active(struct packet *pkt)
 }
 
 /*
- * A server's packet of no connection gets an ICMP error only if the kernel would forward it, as in
- * IPVS. Packets to this machine, such as replies to health checks, go to the stack, and so do packets
- * of its own programs to clients that connected to them directly.
+ * Returns whether a NAT server's packet that matches no connection is answered with an ICMP error. As in IPVS, that
+ * happens only if the kernel would forward the packet. Packets for this host, such as responses to health checks, go to
+ * the stack instead. So do packets from local processes to clients that have connected to them directly.
  */
 static __always_inline bool slow_should_reject(struct packet *pkt, __u32 verdict)
 {
@@ -120,7 +144,10 @@ static __always_inline bool slow_should_reject(struct packet *pkt, __u32 verdict
 	       route_query_kernel(pkt) != BPF_FIB_LKUP_RET_NOT_FWDED;
 }
 
-/* A service of many ports, such as FTP's, may be at a local address of full NAT. Replies are not its requests. */
+/*
+ * Returns whether a packet that matches a service is really a full NAT reply. That can happen if a multi-port service,
+ * such as FTP, has a VIP that is also a local address of full NAT.
+ */
 static __always_inline bool slow_is_fnat_reply_at_service(struct packet *pkt)
 {
 	if (!(config.features & FEATURE_FNAT) ||
@@ -130,25 +157,28 @@ static __always_inline bool slow_is_fnat_reply_at_service(struct packet *pkt)
 }
 
 /*
- * Finds the connection: VERDICT_CONTINUE for a packet to a server, VERDICT_REPLY from a server, or another
+ * Finds the packet's service, connection and real server, and opens a new connection if necessary. Returns
+ * VERDICT_CONTINUE for a request to a server, VERDICT_REPLY for a NAT server's reply, and otherwise the packet's
  * verdict.
  */
 static __always_inline __u32 slow_find_conn(struct packet *pkt)
 {
 	__u32 verdict = VERDICT_NO_SERVICE, reply;
 
-	/* A packet that leaves this machine may be a reply, but not a request to a service here. */
+	/*
+	 * A packet that is leaving this host may be a local server's reply, but is never a request to a service here.
+	 */
 	if (!ctx_is_egress(pkt->ctx))
 		verdict = pkt_is_ipv6(pkt) ? svc_match6(pkt) : svc_match4(pkt);
 	if (verdict == VERDICT_CONTINUE && slow_is_fnat_reply_at_service(pkt))
-		return VERDICT_NO_SERVICE; /* on to PROGRAM_FNAT_REPLY */
+		return VERDICT_NO_SERVICE; /* the hook continues with PROGRAM_FNAT_REPLY */
 	if (verdict == VERDICT_CONTINUE)
 		verdict = slow_check_service_active(pkt);
 	if (slow_may_be_reply(pkt, verdict)) {
 		reply = nat_handle_reply(pkt);
 		if (reply == VERDICT_CONTINUE && config.features & FEATURE_FNAT &&
 		    synproxy_nat_save_reply_lport(pkt->real_idx, pkt->source_port))
-			return VERDICT_NO_SERVICE; /* on to PROGRAM_FNAT_REPLY */
+			return VERDICT_NO_SERVICE; /* the hook continues with PROGRAM_FNAT_REPLY */
 		if (reply == VERDICT_CONTINUE && frag_is_first(pkt))
 			frag_track_first(pkt, NAT_SOURCE);
 		if (reply == VERDICT_CONTINUE)
@@ -171,7 +201,10 @@ static __always_inline __u32 slow_find_conn(struct packet *pkt)
 	return verdict;
 }
 
-/* Is conntrack still to be asked whose packet it is? */
+/*
+ * Returns whether the hook must tail-call the program that asks the kernel's conntrack about the packet, and prepares
+ * that query. The packet may be a response to a connection that was opened from the VIP (conn/kernel_conntrack.h).
+ */
 static __always_inline bool slow_needs_kernel_ct(struct packet *pkt, __u32 verdict)
 {
 	struct conn_request *req = conn_request_scratch();
@@ -179,6 +212,10 @@ static __always_inline bool slow_needs_kernel_ct(struct packet *pkt, __u32 verdi
 	return verdict == VERDICT_TRACKED && req && kernel_ct_prepare_query(pkt, req->flow.key);
 }
 
+/*
+ * Runs all stages for one packet, and returns its verdict. The hook then rewrites the ports and the transport checksum
+ * as pkt->nat says, and sends the packet.
+ */
 static __always_inline __u32 slow_process(struct packet *pkt)
 {
 	__u32 verdict = parse_packet(pkt);
@@ -197,7 +234,7 @@ static __always_inline __u32 slow_process(struct packet *pkt)
 	else if (verdict == VERDICT_CONTINUE)
 		verdict = rewrite_request(pkt);
 	if (portless && pkt->nat != NAT_TUNNEL)
-		pkt->nat = NAT_NONE; /* no ports, and no checksum above IP */
+		pkt->nat = NAT_NONE; /* later fragments, AH and ESP have no ports or transport checksum to rewrite */
 	if (VERDICT_DROPS(verdict))
 		stats_count_drop(verdict, pkt->service_idx);
 	trace_packet(pkt);

@@ -1,14 +1,22 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * rewrite: changes the packet for its receiver. Direct routing: a new frame header and one hop less;
- * address and port stay. NAT: another destination on the way there, the virtual address as source
- * on the way back.
+ * rewrite: rewrites the Ethernet and IP headers of a packet whose real server is known.
+ *
+ * This is the last stage of the slow path at both hooks (pipeline.h), and the fast path uses some of its helpers.
+ * rewrite_request() checks the TTL and the MTU, decrements the TTL, and writes the next hop's MAC addresses. The rest
+ * depends on the forwarding method:
+ * - Direct routing keeps the addresses and ports.
+ * - NAT replaces the destination by the server's address. In a reply, the VIP replaces the source.
+ * - A tunnel keeps the addresses and ports too, and the hook adds the outer header (encap.h).
+ *
+ * Ports and transport checksums are left to the hook, because only the hook knows about checksum offload. This stage
+ * describes that work in pkt->nat, old_port, new_port and csum_diff.
  *
  * in:       eth, ip or ip6, real
- * out:      the packet's bytes up to the IP header; hop; what the hook does to the layer above
+ * out:      the rewritten Ethernet and IP headers; hop; the changes that the hook must make to the transport header
  * maps:     traffic (counts)
- * verdicts: local, ttl_expired, ipsec, forwarded, reply; neighbour when the hop's MAC is missing (the hook
- *           decides)
+ * verdicts: local, ttl_expired, ipsec, forwarded, reply, too_big, unresolved; neighbour if the next hop's MAC is
+ *           unknown (the hook decides what to do)
  */
 #ifndef SLUICE_REWRITE_H
 #define SLUICE_REWRITE_H
@@ -27,8 +35,8 @@ static __always_inline void stats_count_request(struct packet *pkt)
 }
 
 /*
- * Writes both MACs, which lie one after the other in a hop and in a route, too. Two words: a memcpy of six
- * bytes would become twelve loads and stores.
+ * Writes the destination and the source MAC. `macs` points to both, which are adjacent in a next hop and in a route.
+ * The copy uses two words, because clang would turn a memcpy of six bytes into twelve loads and stores.
  */
 static __always_inline void eth_write_macs(void *frame, const void *macs)
 {
@@ -38,13 +46,20 @@ static __always_inline void eth_write_macs(void *frame, const void *macs)
 	((__u32 *)frame)[2] = ((const __u32 *)macs)[2];
 }
 
-/* IPv6 has no checksum of its own: only the layer above learns of the change. */
+/*
+ * Replaces an IPv6 address by pkt->new_address6. IPv6 has no header checksum, so the function only stores the
+ * difference for the transport checksum.
+ */
 static __always_inline void rewrite_address6(struct packet *pkt, struct in6_addr *field)
 {
 	pkt->csum_diff = csum_address_diff(addr_from_in6(field), pkt->new_address6);
 	*addr_from_in6(field) = *pkt->new_address6;
 }
 
+/*
+ * Replaces an IPv4 address by pkt->new_address, updates the header checksum, and stores the difference for the
+ * transport checksum.
+ */
 static __always_inline void rewrite_address4(struct packet *pkt, __be32 *field)
 {
 	pkt->csum_diff = (__u64)(__u32)~pkt->old_address + pkt->new_address;
@@ -53,8 +68,9 @@ static __always_inline void rewrite_address4(struct packet *pkt, __be32 *field)
 }
 
 /*
- * Replaces the port, and corrects the checksum above IP, which must be there and complete. The changes are
- * added up first and folded once, as each folding has to wait for the one before.
+ * Replaces the port, and updates the transport checksum for both the new port and the new address. The checksum must be
+ * present and complete, not offloaded. The differences are added first and folded once, because each fold would have to
+ * wait for the previous one.
  */
 static __always_inline void rewrite_port(struct packet *pkt, __u16 *ports, __u16 *check)
 {
@@ -64,7 +80,10 @@ static __always_inline void rewrite_port(struct packet *pkt, __u16 *ports, __u16
 	*check = pkt->protocol == IPPROTO_UDP && !sum ? 0xffff : sum;
 }
 
-/* SCTP's checksum with the other port. 0: the device is to make it. */
+/*
+ * Returns SCTP's CRC32c checksum, updated for the new port. A checksum of 0 stays 0, because the device will compute
+ * it.
+ */
 static __always_inline __u32 sctp_update_checksum(struct packet *pkt, __u32 checksum)
 {
 	__u32 csum_diff = pkt->old_port ^ pkt->new_port;
@@ -77,7 +96,10 @@ static __always_inline __u32 sctp_update_checksum(struct packet *pkt, __u32 chec
 	       crc32c_diff(csum_diff, pkt->ip_bytes - pkt->header_len + sizeof(struct sctp_header));
 }
 
-/* The address and the IP header's checksum; the hook does the rest, as it knows the offloads. */
+/*
+ * Replaces the destination address by the server's, and chooses the new destination port. The hook writes the port and
+ * the transport checksum.
+ */
 static __always_inline void rewrite_destination(struct packet *pkt)
 {
 	struct real *real = pkt->real;
@@ -98,8 +120,8 @@ static __always_inline void rewrite_destination(struct packet *pkt)
 #define IP_DF 0x4000
 
 /*
- * May it go in fragments? IPv4 allows it without DF; a tunnel's outer header has the say with
- * pmtu_disc=0.
+ * Returns whether the packet may be sent in fragments. IPv4 allows that if DF is clear. With pmtu_disc=0, a tunnel's
+ * outer IPv4 header never has DF, so the inner flag does not matter.
  */
 static __always_inline bool pkt_may_fragment(struct packet *pkt)
 {
@@ -110,22 +132,23 @@ static __always_inline bool pkt_may_fragment(struct packet *pkt)
 		return false;
 	if (pkt->nat == NAT_TUNNEL) {
 		tunnel = TABLE_AT(tunnels, real_idx);
-		if (!tunnel || tunnel->ipv6) /* an outer header of IPv6 */
+		if (!tunnel || tunnel->ipv6) /* the outer header is IPv6 */
 			return false;
 	}
 	return !(pkt->ip->frag_off & bpf_htons(IP_DF)) ||
 	       (pkt->nat == NAT_TUNNEL && config.knobs & KNOB_NO_PMTU_DISC);
 }
 
-/* Does it fit into the MTU? A frame may be many packets, which the device will segment. */
+/* Returns whether the packet fits the MTU. For a GSO frame, which will be segmented, the size of one segment counts. */
 static __always_inline bool pkt_fits_mtu(struct packet *pkt, __u32 mtu)
 {
 	return pkt->ip_bytes <= mtu || (pkt->gso_size && pkt->gso_size + pkt->header_len <= mtu);
 }
 
 /*
- * Is a packet that exceeds the MTU too long (docs/development/ipvs.md#packets-that-are-too-long)?
- * Not one in a tunnel whose outer header allows fragments (pmtu_disc=0).
+ * Returns whether the packet must be dropped for exceeding the next hop's MTU
+ * (docs/development/ipvs.md#packets-that-are-too-long). That never applies to a tunnel with pmtu_disc=0, whose outer
+ * header allows fragments.
  */
 static __always_inline bool pkt_is_too_big(struct packet *pkt)
 {
@@ -134,7 +157,7 @@ static __always_inline bool pkt_is_too_big(struct packet *pkt)
 	return !pkt_fits_mtu(pkt, pkt->mtu);
 }
 
-/* Decrements TTL or hop limit, which the caller knows to be above 1. */
+/* Decrements the TTL or hop limit. The caller has checked that it is above 1. */
 static __always_inline void pkt_decrement_ttl(struct packet *pkt)
 {
 	if (pkt_is_ipv6(pkt))
@@ -143,7 +166,10 @@ static __always_inline void pkt_decrement_ttl(struct packet *pkt)
 		ipv4_decrement_ttl(pkt->ip);
 }
 
-/* 127.0.0.1 or ::1: the kernel drops packets to them that come from outside. */
+/*
+ * Returns whether the server's address is in 127.0.0.0/8 or is ::1. The kernel drops packets from outside that have
+ * such a destination.
+ */
 static __always_inline bool real_is_loopback(struct real *real)
 {
 	struct address *a = &real->address;
@@ -154,8 +180,9 @@ static __always_inline bool real_is_loopback(struct real *real)
 }
 
 /*
- * This machine is the server: does its program listen at the server's address, or at the virtual one, as
- * with services of many ports? port: what was asked for; 0: not known, of a later fragment.
+ * For a real server on this host, returns whether the destination must be rewritten to the server's address. Otherwise
+ * the server process is expected to listen on the VIP, as it does for multi-port services. `port` is the packet's
+ * destination port, or false for a later fragment, whose port is unknown.
  */
 static __always_inline bool real_local_needs_dnat(struct service *service, struct real *real,
 						  __u16 port)
@@ -167,7 +194,10 @@ static __always_inline bool real_local_needs_dnat(struct service *service, struc
 	return service->port && (!port || port == service->port);
 }
 
-/* The packet goes to a program on this machine; hooks/tc_local.h translates its reply. */
+/*
+ * Prepares a request for a real server on this host, and returns VERDICT_LOCAL. hooks/tc_local.h translates the
+ * server's replies.
+ */
 static __always_inline __u32 rewrite_for_local_server(struct packet *pkt)
 {
 	__u32 service_idx = pkt->service_idx;
@@ -183,7 +213,11 @@ static __always_inline void *pkt_saddr(struct packet *pkt)
 	return pkt_is_ipv6(pkt) ? (void *)&pkt->ip6->saddr : (void *)&pkt->ip->saddr;
 }
 
-/* The kernel routes the packet, where its address leads to the server. */
+/*
+ * Hands a request that may need IPsec encryption to the kernel, and returns VERDICT_LOCAL. That works only with NAT,
+ * where the rewritten destination lets the kernel route the packet to the server. With the other methods the packet is
+ * dropped.
+ */
 static __always_inline __u32 rewrite_for_kernel(struct packet *pkt)
 {
 	if (pkt->real->method != METHOD_NAT)
@@ -193,6 +227,11 @@ static __always_inline __u32 rewrite_for_kernel(struct packet *pkt)
 	return VERDICT_LOCAL;
 }
 
+/*
+ * Counts a request and rewrites it for its real server. Returns VERDICT_FORWARDED if the frame is ready for the hook to
+ * send, VERDICT_NEIGHBOUR if the kernel must first resolve the next hop's MAC, and otherwise the reason why the packet
+ * is not forwarded.
+ */
 static __always_inline __u32 rewrite_request(struct packet *pkt)
 {
 	struct next_hop *hop = real_hop(pkt->real);
@@ -214,7 +253,7 @@ static __always_inline __u32 rewrite_request(struct packet *pkt)
 	} else if (pkt_is_too_big(pkt)) {
 		if (!pkt_is_ipv6(pkt) && !(pkt->ip->frag_off & bpf_htons(IP_DF)))
 			pkt->mtu = 0;
-		pkt_decrement_ttl(pkt); /* quoted so */
+		pkt_decrement_ttl(pkt); /* the ICMP error quotes the packet with the decremented TTL */
 		return VERDICT_TOO_BIG;
 	}
 	if (flags & HOP_IPSEC && ipsec_may_apply_to_request(pkt->real, pkt->family, pkt_saddr(pkt)))
@@ -228,14 +267,20 @@ static __always_inline __u32 rewrite_request(struct packet *pkt)
 	return VERDICT_FORWARDED;
 }
 
-/* A reply that is longer than the MTU. */
+/*
+ * Returns VERDICT_TOO_BIG for a reply that exceeds the MTU. Sets pkt->mtu to the MTU for the ICMP error, or to 0 for
+ * IPv4 without DF, which gets no error.
+ */
 static __always_inline __u32 rewrite_reply_too_big(struct packet *pkt, __u32 mtu)
 {
 	pkt->mtu = pkt_is_ipv6(pkt) || pkt->ip->frag_off & bpf_htons(IP_DF) ? mtu : 0;
 	return VERDICT_TOO_BIG;
 }
 
-/* Prepares a reply; the hook looks up the route to the client. */
+/*
+ * Counts a reply, checks its TTL, and marks it for source NAT. Returns VERDICT_REPLY or VERDICT_TTL_EXPIRED. The hook
+ * then looks up the route to the client, and rewrites the source.
+ */
 static __always_inline __u32 rewrite_prepare_reply(struct packet *pkt)
 {
 	stats_count_out(pkt->real_idx, pkt->ip_bytes);
@@ -257,8 +302,8 @@ static __always_inline void rewrite_source(struct packet *pkt)
 }
 
 /*
- * Completes a reply, once its route is known. The hops first: they are read in one word with IP's checksum, and
- * a processor is slow to read a word of which it has just written only a half.
+ * Rewrites a reply once its route is known. The TTL is decremented first, because it is read in one word with the IPv4
+ * checksum. A CPU is slow to read a word of which it has just written one half.
  */
 static __always_inline void rewrite_finish_reply(struct packet *pkt)
 {

@@ -1,14 +1,20 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * route: the route of a reply to a client, as the kernel would forward it from the virtual address.
+ * route: looks up and caches the route from a VIP to a client, for the replies of NAT servers.
  *
- * in:       the reply, its virtual address; the device it came in by
- * out:      a route: device, MACs, the longest packet
+ * The daemon resolves the next hops of real servers in advance, but a client can have any address. So each reply needs
+ * a lookup in the kernel's routing table, as if the kernel forwarded the packet with the VIP as its source. That lookup
+ * is the most expensive step for a reply. Its result is therefore cached per CPU for one tick of the kernel's clock (1
+ * to 10 ms), and a changed route or neighbor takes effect with the next tick.
+ *
+ * The slow path of both hooks calls route_lookup_reply(). The fast path uses the cache through default_route.h. If the
+ * client is a process on this host, or if the reply may need IPsec encryption, the route leads into the kernel through
+ * the loopback device.
+ *
+ * in:       the reply, its VIP, and the device on which it arrived
+ * out:      a route: the outgoing device, the MAC addresses and the MTU
  * maps:     recent_routes, access (read)
- * verdicts: none: what bpf_fib_lookup says, ROUTE_BY_TC or ROUTE_LOCAL
- *
- * The look-up is the most expensive step of a reply, so its result is kept for one tick of the kernel's
- * clock (1 to 10 ms). A changed route or neighbour counts from the next tick on.
+ * verdicts: none; the status is a result of bpf_fib_lookup(), ROUTE_BY_TC or ROUTE_LOCAL
  */
 #ifndef SLUICE_ROUTE_H
 #define SLUICE_ROUTE_H
@@ -17,40 +23,50 @@
 #include "../conn/connection.h"
 #include "ipsec.h"
 
-#define IP6_FLOWINFO 0x0fffffff /* traffic class and flow label */
+#define IP6_FLOWINFO 0x0fffffff /* mask for the traffic class and the flow label */
 
-/* In addition to BPF_FIB_LKUP_RET_…: there is a route, but only tc can send by its device. */
+/* A lookup status in addition to BPF_FIB_LKUP_RET_…: a route exists, but only tc can send through its device. */
 #define ROUTE_BY_TC 64
 
 /*
- * In addition to BPF_FIB_LKUP_RET_…: the reply goes to the kernel by the loopback: the client is a program on
- * this machine, or the kernel may have to encrypt it.
+ * A lookup status in addition to BPF_FIB_LKUP_RET_…: the reply is passed to the kernel through the loopback device,
+ * because the client is a process on this host or because the kernel may have to encrypt the reply.
  */
 #define ROUTE_LOCAL 65
 
-#define LOOPBACK_IFINDEX 1 /* the loopback's number in every network namespace */
+#define LOOPBACK_IFINDEX 1 /* the same in every network namespace */
 
-/* The last four bytes of the sender's MAC in such a frame: hooks/tc_local.h has seen the packet. */
+/*
+ * The last four bytes of the source MAC of a reply that is sent to the loopback device. By this mark, hooks/tc_local.h
+ * recognizes a reply that has already been translated.
+ */
 #define LOOPBACK_MAC_MARK bpf_htonl(0x6c756963)
 
-/* The key, then the result: one cache line. */
+/*
+ * An entry of the route cache, which fills one cache line. The fields up to traffic_class are the key, where `source`
+ * is the VIP and `ingress` is the index of the receiving device. The fields after looked_up_at are the result of the
+ * lookup.
+ */
 struct route {
 	struct address client;
 	struct address source;
 	__u32 ingress;
-	__u32 traffic_class; /* as pkt_traffic_class() says */
-	__u32 looked_up_at;     /* jiffies; 0: never */
+	__u32 traffic_class; /* the result of pkt_traffic_class() */
+	__u32 looked_up_at;     /* time of the successful lookup, in jiffies; 0 if the entry is not valid */
 	__u32 mtu;
 	__u32 ifindex;
 	__u8 dmac[6];
 	__u8 smac[6];
 };
 
-/* hash of a key -> its route. */
+/* The per-CPU route cache. It is direct-mapped: route_cache_slot() gives the only slot for a key. */
 #define RECENT_ROUTES 256
 PERCPU_MAP(recent_routes, struct route, RECENT_ROUTES);
 
-/* No traffic class of IPv6 has this bit, so that routes of the two families never match. */
+/*
+ * Set in the traffic class of every IPv4 key. No IPv6 key has this bit, so the two families never match each other's
+ * entries.
+ */
 #define TRAFFIC_IPV4 0x10
 
 static __always_inline __u32 pkt_traffic_class(struct packet *pkt)
@@ -59,7 +75,7 @@ static __always_inline __u32 pkt_traffic_class(struct packet *pkt)
 				: pkt->ip->tos << 8 | TRAFFIC_IPV4;
 }
 
-/* Fills in the key. */
+/* Clears the cache entry and fills in its key. */
 static __always_inline void route_init_key(struct route *route, struct packet *pkt,
 					   const struct address *client, __u32 class)
 {
@@ -87,7 +103,10 @@ static __always_inline bool route_key_matches(struct route *route, struct packet
 	       route->source.word[0] == pkt->new_address;
 }
 
-/* The way into the kernel. */
+/*
+ * Makes the route lead into the kernel through the loopback device, and returns ROUTE_LOCAL. Such a route is not
+ * cached.
+ */
 static __always_inline int route_set_loopback(struct route *route)
 {
 	__u32 *macs = (__u32 *)route->dmac;
@@ -100,7 +119,10 @@ static __always_inline int route_set_loopback(struct route *route)
 	return ROUTE_LOCAL;
 }
 
-/* Looks the route up in the kernel's routing table. */
+/*
+ * Looks up the entry's key in the kernel's routing table for a packet of `bytes` bytes, and fills in the result.
+ * Returns BPF_FIB_LKUP_RET_…, ROUTE_BY_TC or ROUTE_LOCAL. If IPsec may apply, the MTU is reduced by its overhead.
+ */
 static __always_inline int route_fib_lookup(void *ctx, struct packet *pkt, struct route *route,
 					    __u32 bytes)
 {
@@ -135,7 +157,10 @@ static __always_inline int route_fib_lookup(void *ctx, struct packet *pkt, struc
 										       : ret;
 }
 
-/* By all of the key, as many routes have a stand-in for their client (default_route.h). */
+/*
+ * Returns the cache slot for a key. The hash covers the whole key and not just the client, because many routes share
+ * the same stand-in address as their client (default_route.h).
+ */
 static __always_inline __u32 route_cache_slot(struct packet *pkt, const struct address *client,
 					      __u32 class)
 {
@@ -146,8 +171,9 @@ static __always_inline __u32 route_cache_slot(struct packet *pkt, const struct a
 }
 
 /*
- * The route of a reply of so many bytes, if it had this client and traffic class. Of an IPv4 client only one word is
- * read. ret: what the routing table said, BPF_FIB_LKUP_RET_…
+ * Returns the route for a reply of `bytes` bytes to `client`, with the traffic class `class`. Uses the cached entry if
+ * it is from the current tick and the reply fits its MTU. Stores the lookup status in *ret, which the caller must
+ * check. For IPv4, only the first word of `client` is read.
  */
 static __always_inline struct route *route_lookup_cached(void *ctx, struct packet *pkt,
 							 const struct address *client, __u32 class,
@@ -180,7 +206,10 @@ static __always_inline struct route *route_lookup(void *ctx, struct packet *pkt,
 	return route_lookup_cached(ctx, pkt, pkt_daddr(pkt), pkt_traffic_class(pkt), bytes, ret);
 }
 
-/* A program that connects to an address of its own machine mostly does so from that address. */
+/*
+ * Returns whether the client's address is the VIP itself, which means that the client is a process on this host. A
+ * process that connects to a local address usually gets that same address as its source.
+ */
 static __always_inline bool route_client_is_vip(struct packet *pkt)
 {
 	return pkt_is_ipv6(pkt) ? addr_equal(addr_from_in6(&pkt->ip6->daddr), pkt->new_address6)
@@ -188,8 +217,9 @@ static __always_inline bool route_client_is_vip(struct packet *pkt)
 }
 
 /*
- * It may use any other address of this machine: the kernel does where that one's prefix covers the
- * virtual address. Then the routing table does not forward, and there is a socket for the reply.
+ * Returns whether this host has a socket for the reply. A local client may also use another local address than the VIP:
+ * the kernel chooses one whose prefix covers the VIP. The route lookup then only says NOT_FWDED, and the socket proves
+ * that the client is local.
  */
 static __always_inline bool route_has_local_socket(void *ctx, struct packet *pkt)
 {
@@ -217,7 +247,10 @@ static __always_inline bool route_has_local_socket(void *ctx, struct packet *pkt
 	return true;
 }
 
-/* The route to such a client, which the table for forwarded packets does not have. */
+/*
+ * Returns a route through the loopback device for a client on this host, for which the kernel has no forwarding route.
+ * Slot 0 of the cache serves as its memory.
+ */
 static __always_inline struct route *route_to_local_client(int *ret)
 {
 	__u32 slot = 0;
@@ -228,15 +261,16 @@ static __always_inline struct route *route_to_local_client(int *ret)
 	return route;
 }
 
-/* The length that the MTU limits: of a frame that the device will segment, that of one packet. */
+/* Returns the length that must fit the MTU: that of the packet or, for a GSO frame, that of one segment. */
 static __always_inline __u32 pkt_max_segment_len(struct packet *pkt)
 {
 	return pkt->gso_size ? pkt->gso_size + pkt->header_len : pkt->ip_bytes;
 }
 
 /*
- * The route of a reply. Where the reply is too long and may be fragmented, frag_mtu is the MTU;
- * where it may not, found is BPF_FIB_LKUP_RET_FRAG_NEEDED.
+ * Returns the route for a reply on the slow path, and stores the lookup status in *ret. If the reply exceeds the MTU
+ * and may be fragmented, sets pkt->frag_mtu to the MTU. If it may not be fragmented, *ret is
+ * BPF_FIB_LKUP_RET_FRAG_NEEDED.
  */
 static __always_inline struct route *route_lookup_reply(void *ctx, struct packet *pkt, int *ret)
 {
@@ -250,7 +284,7 @@ static __always_inline struct route *route_lookup_reply(void *ctx, struct packet
 	if (!route || *ret != BPF_FIB_LKUP_RET_FRAG_NEEDED || !pkt_may_fragment(pkt))
 		return route;
 	pkt->frag_mtu = route->mtu;
-	/* For a short packet the table also gives the next hop. */
+	/* A lookup that fails on the MTU returns no next hop, so repeat it for a packet of one byte. */
 	return route_lookup(ctx, pkt, 1, ret);
 }
 

@@ -1,15 +1,20 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * sctp: what an SCTP packet means to a connection (RFC 9260; states as in the kernel's
- * ip_vs_proto_sctp.c).
+ * sctp: parses SCTP packets (RFC 9260), and holds the state machine of SCTP connection entries.
  *
- * in:       the packet behind its IP header; side and state of an entry
- * out:      ports and event; the next state
+ * The state of a TCP entry follows the TCP flags. The state of an SCTP entry follows the chunk types: INIT opens an
+ * association, and SHUTDOWN or ABORT ends it. On the slow path, parse.h calls parse_sctp() to turn a packet into an
+ * event, and conn/states.h calls sctp_next_state() to apply that event to the entry. The states are those of the
+ * kernel's ip_vs_proto_sctp.c.
+ *
+ * in:       the packet after its IP header; the side that sent it, and the entry's state
+ * out:      the ports and the event; the entry's next state
  * maps:     none
  * verdicts: truncated
  *
- * The first chunk counts, and an ABORT behind a cookie. ESTABLISHED is entered as ESTABLISHED_NEW, as
- * with TCP.
+ * Only the first chunk of a packet determines the event, except for an ABORT that directly follows a COOKIE ECHO or
+ * COOKIE ACK. As with TCP, an association first enters ESTABLISHED_NEW, and becomes ESTABLISHED with a packet at least
+ * half a second later.
  */
 #ifndef SLUICE_SCTP_H
 #define SLUICE_SCTP_H
@@ -32,16 +37,25 @@ struct sctp_chunk {
 
 #define SCTP_CHECKSUM_OFFSET 8
 #define CHUNK_ABORT 6
-/* A cookie that is longer hides what comes behind it. */
+/*
+ * Bounds the length of a cookie chunk, in bytes, and aligns it to four. An ABORT after a longer chunk is not detected.
+ */
 #define SCTP_COOKIE_LEN_MASK 0x7fc
 
-/* RFC 9260, 3.2: chunk types. What moves data, or asks whether somebody is there, is DATA. */
+/*
+ * The event for each chunk type (RFC 9260, 3.2). Chunks that carry or acknowledge data, and heartbeats, count as
+ * EV_DATA.
+ */
 const __u8 chunk_events[16] = {
 	EV_DATA,     EV_INIT,	      EV_INIT_ACK, EV_DATA,	   EV_DATA,	  EV_DATA,
 	EV_ABORT,    EV_SHUTDOWN,     EV_SHUTDOWN_ACK, EV_ERROR,   EV_COOKIE_ECHO, EV_COOKIE_ACK,
 	EV_DATA,     EV_DATA,	      EV_SHUTDOWN_COMPLETE,	   EV_DATA,
 };
 
+/*
+ * Parses the SCTP header at `cursor`, and sets the ports and the event. On success returns VERDICT_COUNT, which parse.h
+ * defines as VERDICT_CONTINUE.
+ */
 static __always_inline __u32 parse_sctp(struct packet *pkt, void *cursor)
 {
 	struct sctp_header *sctp = pkt_pull_header(&cursor, pkt->data_end, sizeof(*sctp));
@@ -81,12 +95,15 @@ static __always_inline __u32 parse_sctp(struct packet *pkt, void *cursor)
 #define EN (ST_SCTP_ESTABLISHED_NEW - ST_SCTP_NONE)
 
 /*
- * By side (states.h), state and event: data, init, init ack, abort, shutdown, shutdown ack, error,
- * cookie echo, cookie ack, shutdown complete. Rows that a side never meets are the client's. Other than in the
- * kernel a closed association lives when its client goes on: the ABORT may be forged, as with TCP's RST.
+ * The transition table: the next state, indexed by side (enum conn_side in conn/states.h), current state and event. The
+ * columns are DATA, INIT, INIT ACK, ABORT, SHUTDOWN, SHUTDOWN ACK, ERROR, COOKIE ECHO, COOKIE ACK and SHUTDOWN
+ * COMPLETE. Rows that cannot occur for a side are copies of the client's rows.
+ *
+ * Unlike in the kernel, a closed association becomes established again if its client keeps sending data. The ABORT may
+ * have been forged, just like a TCP reset.
  */
 const __u8 next_chunk[3][16][16] = {
-	[0] = { /* SIDE_CLIENT_ONLY */
+	[0] = { /* SIDE_CLIENT_ONLY: from the client, where replies bypass the director */
 		[NO] = { EN, I1, CE, CL, SR, CL, CL, EN, EN, CL },
 		[I1] = { I1, IN, CE, CL, I1, IN, I1, EN, I1, CL },
 		[IN] = { IN, IN, CE, CL, IN, IN, IN, EN, IN, CL },
@@ -103,7 +120,7 @@ const __u8 next_chunk[3][16][16] = {
 		[CL] = { EN, IN, CL, CL, SR, CL, CL, CL, CL, CL },
 		[EN] = { EN, EN, EN, CL, SR, CL, EN, EN, EN, EN },
 	},
-	[1] = { /* SIDE_CLIENT */
+	[1] = { /* SIDE_CLIENT: from the client, with NAT */
 		[NO] = { EN, I1, CW, CL, SR, CL, CL, CR, EN, CL },
 		[I1] = { I1, IN, CW, CL, I1, IN, I1, IN, I1, CL },
 		[IN] = { IN, IN, CW, CL, IN, IN, IN, IN, IN, CL },
@@ -120,7 +137,7 @@ const __u8 next_chunk[3][16][16] = {
 		[CL] = { EN, IN, CL, CL, SR, CL, CL, CL, CL, CL },
 		[EN] = { EN, EN, EN, CL, SR, EN, EN, EN, EN, EN },
 	},
-	[2] = { /* SIDE_SERVER */
+	[2] = { /* SIDE_SERVER: from the server, with NAT */
 		[NO] = { EN, I1, CW, CL, SR, CL, CL, CR, EN, CL },
 		[I1] = { I1, CW, CS, RE, SS, SA, CL, CE, EN, I1 },
 		[IN] = { IN, CW, CS, CL, SS, SA, CL, CE, EN, IN },

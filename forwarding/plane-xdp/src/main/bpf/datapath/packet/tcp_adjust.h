@@ -1,14 +1,22 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * tcp_adjust: the numbers in a TCP header, where the two ends of a connection count differently.
+ * tcp_adjust: shifts the sequence numbers, timestamps and window of a TCP header, and reads its options.
  *
- * in:       where TCP begins in the frame; what is to be added to each kind of number
- * out:      the header with other numbers, its checksum corrected; what it said before
- * maps:     segments
+ * The client and the server of a connection do not always use the same numbers. If the director inserts a PROXY
+ * protocol header of 28 bytes, the server's view of the client's stream is 28 bytes ahead. The SYN proxy chooses a
+ * sequence number, a timestamp and a window scale before it knows the server's. A reused local port of full NAT needs
+ * offsets too. Every segment of such a connection must be translated.
+ *
+ * The full NAT programs (fnat/fnat.h) store the offsets in tcp_adjust_scratch() and call tcp_adjust_header(). The SYN
+ * proxy also uses tcp_read_header(), which only parses. The fast path has its own version in fast/fast_tcp_adjust.h.
+ *
+ * in:       the offset of the TCP header in the frame, and the value to add to each kind of number
+ * out:      the rewritten header, the difference for its checksum, and the values that the header then contains
+ * maps:     scratch
  * verdicts: none
  *
- * Sequence numbers stand in the header and, of the other direction, in its acknowledgement and the blocks of SACK
- * (RFC 2018); timestamps and their echo in an option (RFC 7323), as is the scale of what the window says.
+ * A sequence number offset applies to the sequence number in one direction, and to the acknowledgment and the SACK
+ * blocks (RFC 2018) in the other. Timestamps, their echo and the window scale are TCP options (RFC 7323).
  */
 #ifndef SLUICE_TCP_ADJUST_H
 #define SLUICE_TCP_ADJUST_H
@@ -18,30 +26,34 @@
 #include "../../include/maps.h"
 
 struct tcp_adjust {
-	/* What is added. */
+	/* Input, set by the caller. Each delta is added to the header field of the same name. */
 	__u32 seq_delta;
-	__u32 ack_delta; /* also to the blocks of SACK */
+	__u32 ack_delta; /* also added to both edges of each SACK block */
 	__u32 tsval_delta;
 	__u32 tsecr_delta;
-	__u32 ack_floor; /* what is acknowledged of so many bytes below it becomes it: `ack_floor_range` */
+	/*
+	 * An adjusted acknowledgment that is up to ack_floor_range bytes below this number is raised to it. The client
+	 * then never sees that the server has acknowledged only a part of the PROXY header.
+	 */
+	__u32 ack_floor;
 	__u32 ack_floor_range;
-	__u32 mss_reduction; /* by how much the most that a segment may have (MSS) shrinks */
-	__s32 window_shift; /* the window is shifted to the left by so many bits */
-	/* What the header says afterwards. */
-	__u32 seq; /* the sequence number */
-	__u32 ack_seq; /* even if it is less than `ack_floor` */
-	__u32 tsval; /* 0: there is no timestamp */
+	__u32 mss_reduction; /* bytes to subtract from the MSS option */
+	__s32 window_shift; /* bits by which the window is shifted left; a negative value shifts right */
+	/* Output of tcp_adjust_header(): the header's values after the change, in host order. */
+	__u32 seq;
+	__u32 ack_seq; /* not raised to ack_floor */
+	__u32 tsval; /* 0 if there is no timestamp option */
 	__u32 tsecr;
 	__u16 window;
-	__u16 mss;   /* of a SYN; 0: it names none */
-	__u8 wscale; /* likewise, plus 1 */
+	__u16 mss;   /* the MSS option of a SYN, in bytes; 0 if it is absent */
+	__u8 wscale; /* the window scale option of a SYN, plus 1; 0 if it is absent */
 	__u8 sack;
-	__u32 csum_diff; /* of the sum over the header */
-	/* While it is read. */
+	__u32 csum_diff; /* the change of the header's one's complement sum */
+	/* The state of the loop over the options. `sum` accumulates csum_diff. */
 	__u64 sum;
-	__u32 option_offset;     /* the next option's place */
-	__u32 header_len;   /* the header's length */
-	__u32 remaining; /* words of SACK that are left */
+	__u32 option_offset;     /* offset of the next option in the TCP header, in bytes */
+	__u32 header_len;   /* length of the TCP header, in bytes */
+	__u32 remaining; /* 32-bit words that are left in the current SACK option */
 };
 
 static __always_inline struct tcp_adjust *tcp_adjust_scratch(void)
@@ -58,10 +70,16 @@ static __always_inline struct tcp_adjust *tcp_adjust_scratch(void)
 #define TCP_OPTION_TIMESTAMPS 8
 #define TCP_OPTION_TOA 254
 
-/* Single bytes, pairs that are passed over, and the words of SACK. */
+/*
+ * The bound of the loop over the options. Each step handles one option, or one word of a SACK option, and a header has
+ * at most 40 bytes of options.
+ */
 #define MAX_TCP_OPTION_STEPS 40
 
-/* Adds to a number in the packet; what the sum over the header changes by. odd_offset: it begins at an odd byte. */
+/*
+ * Adds `delta` to a 32-bit field in network order, and returns the change of the header's sum. `odd_offset` must be set
+ * if the field begins at an odd byte, which swaps its bytes in the sum.
+ */
 static __always_inline __u32 tcp_add_to_field(__u32 *field, __u32 delta, __u32 odd_offset)
 {
 	__u32 before = *field, after = bpf_htonl(bpf_ntohl(before) + delta), csum_diff;
@@ -71,7 +89,10 @@ static __always_inline __u32 tcp_add_to_field(__u32 *field, __u32 delta, __u32 o
 	return odd_offset ? csum_diff << 8 | csum_diff >> 24 : csum_diff;
 }
 
-/* What the other end has received, as the one counts that gets this. */
+/*
+ * Translates an acknowledgment number or a SACK edge into the numbering of the segment's receiver, and applies
+ * ack_floor. Returns the change of the header's sum.
+ */
 static __always_inline __u32 tcp_adjust_ack(struct tcp_adjust *adj, __u32 *field, __u32 odd_offset)
 {
 	__u32 delta = adj->ack_delta;
@@ -83,13 +104,16 @@ static __always_inline __u32 tcp_adjust_ack(struct tcp_adjust *adj, __u32 *field
 		odd_offset);
 }
 
-/* Adds to a number in the option that is looked at. */
+/* Adds `delta` to a 32-bit field of the current option, and accumulates the change of the sum. */
 static __always_inline void tcp_adjust_option_field(struct tcp_adjust *adj, void *word, __u32 delta)
 {
 	adj->sum += tcp_add_to_field(word, delta, adj->option_offset & 1);
 }
 
-/* What a SYN says of its sender, in an option that begins with so many bytes of the packet. */
+/*
+ * Stores the option in `adj` if it is one that a SYN negotiates: SACK permitted, window scale or MSS. The caller has
+ * checked that the option's first two bytes are within the packet.
+ */
 static __always_inline void tcp_read_syn_option(struct tcp_adjust *adj, __u8 *option, void *end)
 {
 	if (option[0] == TCP_OPTION_SACK_OK)
@@ -101,8 +125,8 @@ static __always_inline void tcp_read_syn_option(struct tcp_adjust *adj, __u8 *op
 }
 
 /*
- * Changes one option, or one word of SACK. 0: there are no more. A function of its own, so that it is verified once
- * and not for each place where an option may begin.
+ * Adjusts the next option, or the next word of a SACK option. Returns 0 if there are no more options. This is a global
+ * function so that the verifier checks it once, and not for each offset at which an option may begin.
  */
 __noinline int tcp_adjust_next_option(CTX_TYPE *ctx, __u32 l4)
 {
@@ -110,7 +134,7 @@ __noinline int tcp_adjust_next_option(CTX_TYPE *ctx, __u32 l4)
 	void *data = (void *)(long)ctx->data, *end = (void *)(long)ctx->data_end;
 	__u8 *option;
 
-	OPTIMIZER_HIDE_VAR(data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(data); /* otherwise clang spills only 32 bits of the pointer to the stack */
 	OPTIMIZER_HIDE_VAR(end);
 	if (!adj || adj->option_offset + 2 > adj->header_len)
 		return 0;
@@ -136,7 +160,7 @@ __noinline int tcp_adjust_next_option(CTX_TYPE *ctx, __u32 l4)
 		adj->option_offset += 2;
 		return 1;
 	}
-	/* The word of the option ends with its number. */
+	/* The MSS is the lower half of the option's 32-bit word, so the subtraction can use the whole word. */
 	if (option[0] == TCP_OPTION_MSS && (void *)(option + 4) <= end)
 		adj->sum += tcp_add_to_field((__u32 *)option, -adj->mss_reduction,
 					     adj->option_offset & 1);
@@ -152,7 +176,10 @@ __noinline int tcp_adjust_next_option(CTX_TYPE *ctx, __u32 l4)
 	return 1;
 }
 
-/* The window in other units, or as near to it as they allow; what the sum over the header changes by. */
+/*
+ * Converts the window to another scale by shifting it left by `bits`, and caps it at 65,535. The window of a SYN is
+ * never scaled. Returns the change of the header's sum.
+ */
 static __always_inline __u32 tcp_rescale_window(struct tcphdr *tcp, __s32 bits)
 {
 	__u32 before = tcp->window, after = bpf_ntohs(before);
@@ -167,8 +194,8 @@ static __always_inline __u32 tcp_rescale_window(struct tcphdr *tcp, __s32 bits)
 }
 
 /*
- * Changes the numbers of a header by what tcp_adjust_scratch() says. 0: it is cut off. Whoever calls corrects the
- * checksum by `csum_diff`.
+ * Applies the deltas in tcp_adjust_scratch() to the TCP header at offset `l4`, and fills in the output fields. Returns
+ * 0 if the header is truncated. The caller must update the TCP checksum by csum_diff.
  */
 __noinline int tcp_adjust_header(CTX_TYPE *ctx, __u32 l4)
 {
@@ -176,7 +203,7 @@ __noinline int tcp_adjust_header(CTX_TYPE *ctx, __u32 l4)
 	void *data = (void *)(long)ctx->data, *end = (void *)(long)ctx->data_end;
 	struct tcphdr *tcp;
 
-	OPTIMIZER_HIDE_VAR(data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(data); /* otherwise clang spills only 32 bits of the pointer to the stack */
 	OPTIMIZER_HIDE_VAR(end);
 	if (!adj)
 		return 0;
@@ -206,7 +233,7 @@ __noinline int tcp_adjust_header(CTX_TYPE *ctx, __u32 l4)
 	return 1;
 }
 
-/* Only reads a header; 0: it is cut off. */
+/* Parses the TCP header at offset `l4` without changing it. Returns the values, or NULL if the header is truncated. */
 static __always_inline struct tcp_adjust *tcp_read_header(CTX_TYPE *ctx, __u32 l4)
 {
 	struct tcp_adjust *adj = tcp_adjust_scratch();

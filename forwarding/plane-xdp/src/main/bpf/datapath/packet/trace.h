@@ -1,17 +1,23 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * trace: records the verdicts of packets that match a filter, for `sluice trace`.
+ * trace: records what the data plane does with the packets that match a filter, for `sluice trace`.
  *
- * in:       the packet at the end of the pipeline, its verdict
+ * The daemon writes a filter, for example one client's address, into the map `watches` and sets FEATURE_TRACE. That
+ * flag turns off the fast path, so that all packets take the slow path. There, at both hooks, a per-CPU record is built
+ * in three steps:
+ * 1. trace_frame() copies the frame before any stage changes it, for `sluice trace --pcap`.
+ * 2. trace_packet() notes the addresses, the service and the server at the end of the pipeline, before the hook
+ *    finishes the rewrite.
+ * 3. trace_end() adds the verdict and, if the filter matches, appends the record to the ring `sights`, which the daemon
+ *    reads. This is a separate step because only the hook knows the final verdict: a reply may turn out to have no
+ *    route.
+ *
+ * in:       the packet at the end of the pipeline, and its verdict
  * out:      a record in `sights`
- * maps:     watches (read; counts up), sights (write), services (read)
+ * maps:     watches (read; increments match_count), sights (write), services (read)
  * verdicts: none
  *
- * trace_frame() copies the frame before any stage changes it, for `sluice trace --pcap`.
- * trace_packet() describes the packet before the hook rewrites it; trace_end() writes the record once the hook
- * knows the verdict, as a reply may have no route.
- *
- * Without FEATURE_TRACE this costs a comparison each, in the full program only.
+ * Without FEATURE_TRACE, each step costs one comparison, and only on the slow path.
  */
 #ifndef SLUICE_TRACE_H
 #define SLUICE_TRACE_H
@@ -20,7 +26,7 @@
 #include "../../include/maps.h"
 #include "../nat/nat_vip.h"
 
-/* 0 -> the record that is being written; a processor has one packet at a time. */
+/* The record that is being built. One per CPU is enough, because a CPU processes one packet at a time. */
 PERCPU_MAP(trace_records, struct trace_buffer, 1);
 
 static __always_inline bool trace_address_matches(const struct address *a,
@@ -33,8 +39,9 @@ static __always_inline bool trace_address_matches(const struct address *a,
 }
 
 /*
- * Stores this processor's record if the filter matches: one end has the address, and one end the port. It looks the
- * record up itself, as Linux 6.1 takes no argument of a global function for a map's new value.
+ * Appends this CPU's record to the ring if it matches the filter: the source or the destination must have the filter's
+ * address, and one of them must have its port. Returns 1 if the record was stored. The function fetches the record
+ * itself, because Linux 6.1 does not accept a global function's argument as the value for a map update.
  */
 __noinline int trace_store_record(void)
 {
@@ -56,7 +63,10 @@ __noinline int trace_store_record(void)
 	if (!to)
 		return 0;
 	record->nanos = bpf_ktime_get_ns();
-	/* The slot has no number while it is written. Atomics, as they also order the copy between them. */
+	/*
+	 * The slot's sequence number is 0 while the slot is written, so that a reader can detect an incomplete record.
+	 * The two atomic exchanges also act as memory barriers around the copy.
+	 */
 	__sync_lock_test_and_set(&to->sequence, 0);
 	bpf_map_update_elem(&sights, &slot, record, BPF_ANY);
 	__sync_lock_test_and_set(&to->sequence, sequence + 1);
@@ -64,7 +74,10 @@ __noinline int trace_store_record(void)
 }
 
 #ifdef CTX_FRAME_LEN
-/* A function of its own, so that the full programs' stack stays as it is. */
+/*
+ * Begins this CPU's record, and copies the frame into it if the filter asks for frames. This is a separate function so
+ * that it does not enlarge the slow path's stack frame.
+ */
 __noinline int trace_copy_frame(CTX_TYPE *ctx)
 {
 	__u32 zero = 0;
@@ -87,7 +100,7 @@ static __always_inline void trace_frame(CTX_TYPE *ctx)
 }
 #endif
 
-/* The packet is a SYN that goes to another server than before. */
+/* Notes in the current record that redispatch has moved this SYN to another server. */
 static __always_inline void trace_mark_redispatched(void)
 {
 	__u32 zero = 0;
@@ -97,7 +110,7 @@ static __always_inline void trace_mark_redispatched(void)
 		WRITE_ONCE(record->redispatched, 1);
 }
 
-/* Describes the packet for trace_end(). */
+/* Stores the packet's addresses, ports, service and server in this CPU's record, for trace_end(). */
 static __always_inline void trace_packet(struct packet *pkt)
 {
 	struct nat_lookup *nat = nat_lookup_scratch();
@@ -120,7 +133,7 @@ static __always_inline void trace_packet(struct packet *pkt)
 	}
 	index = pkt->service_idx;
 	service = TABLE_AT(services, index);
-	/* NAT has written the server's already. */
+	/* NAT has already replaced the destination by the server's address, so report the VIP instead. */
 	if (service && pkt->nat == NAT_DESTINATION)
 		record->destination = service->mark && nat ? nat->vip.address : service->address;
 	record->service_idx = index;
@@ -130,10 +143,10 @@ static __always_inline void trace_packet(struct packet *pkt)
 	record->source_port = pkt->source_port;
 	record->destination_port = pkt->destination_port;
 	record->protocol = pkt->protocol;
-	record->family = pkt->family; /* marks the record as begun */
+	record->family = pkt->family; /* a nonzero family marks the record as pending */
 }
 
-/* Completes the record, if there is one. */
+/* Adds the verdict to this CPU's pending record, if there is one, and stores the record if it matches the filter. */
 static __always_inline void trace_end(__u32 verdict)
 {
 	__u32 zero = 0;
@@ -149,7 +162,7 @@ static __always_inline void trace_end(__u32 verdict)
 	record->family = 0;
 }
 
-/* The packet's verdict is final. */
+/* Traces and counts a packet's final verdict. */
 static __always_inline void pkt_finish(__u32 verdict)
 {
 	trace_end(verdict);

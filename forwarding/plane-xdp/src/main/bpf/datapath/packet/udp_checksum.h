@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * udp_checksum: a checksum for a datagram that has none, as IPVS gives it one when it translates it.
+ * udp_checksum: computes a checksum for an IPv4 UDP datagram that arrived without one.
  *
- * in:       the hook's context; where UDP begins, its length, its addresses
- * out:      the checksum; 0: it stays without, as it is longer than what is read, or in fragments
- * maps:     none but sip.h's space
+ * Over IPv4, a sender may leave the UDP checksum 0. IPVS gives such a datagram a checksum when it applies NAT, and this
+ * file does the same. An incremental update is impossible, so the whole datagram is copied to a per-CPU buffer and
+ * summed. Both hooks do that while they rewrite the ports (hooks/tc_write.h, hooks/xdp_write.h). A datagram stays
+ * without a checksum if it is fragmented, or longer than MAX_SIP_BYTES.
+ *
+ * in:       the hook's context; the offset, the length and the translated addresses of the datagram
+ * out:      the checksum, or 0 if the datagram stays without one
+ * maps:     sips (the buffer of sip.h, borrowed as working memory)
  * verdicts: none
  */
 #ifndef SLUICE_UDP_CHECKSUM_H
@@ -13,6 +18,10 @@
 #include "../service/sip.h"
 #include "encap.h"
 
+/*
+ * Returns the checksum of the UDP datagram of `bytes` bytes at `offset`, with the source address `from` and the
+ * destination address `to`. Returns 0 if the datagram is too long or cannot be read.
+ */
 __noinline int udp_compute_checksum(CTX_TYPE *ctx, __u32 offset, __u32 bytes, __u32 from, __u32 to)
 {
 	struct sip_message *msg = sip_scratch();
@@ -35,8 +44,8 @@ __noinline int udp_compute_checksum(CTX_TYPE *ctx, __u32 offset, __u32 bytes, __
 }
 
 /*
- * How long the packet's datagram is, whose addresses are as they shall be, when it has no checksum
- * and gets one; else 0. IPv6 has always one.
+ * Returns the length of the UDP datagram, including its header, if the datagram has no checksum and should get one.
+ * Otherwise returns 0. IPv6 datagrams always have a checksum. The caller must already have rewritten the addresses.
  */
 static __always_inline __u32 udp_len_without_checksum(struct packet *pkt)
 {

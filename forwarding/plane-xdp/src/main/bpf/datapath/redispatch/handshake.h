@@ -1,18 +1,29 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * handshake: remembers a client's SYN and the servers that got it, where their answers pass here.
+ * handshake: tracks which servers have received a client's SYN, and chooses the next server to try.
  *
- * in:       a flow of a service with SERVICE_REDISPATCH, its SYN
- * out:      its record; the next server to try
+ * With redispatch (redispatch.h), a SYN that a server refuses or ignores is sent to another server. Suppose that server
+ * A resets the SYN. The data plane must then rebuild the SYN, send it to a server B that has not been tried, and keep
+ * any late response of A from the client. A connection entry has no space for that state, so this file keeps it in a
+ * handshake record (struct handshake): the SYN's sequence number, flags and options, and up to three servers.
+ *
+ * Records exist only for NAT and full NAT, where the servers' responses pass through the director. They are created for
+ * a client's SYN on the fast and the slow path of both hooks, and read by redispatch.h, redispatch_reply.h and
+ * redispatch_synproxy.h.
+ *
+ * in:       a flow of a service with SERVICE_REDISPATCH, and its SYN
+ * out:      the flow's handshake record; the next server to try
  * maps:     handshakes (read, write), services, pool, reals, loads (read)
  * verdicts: none
  *
- *   any                 -> UNANSWERED  the SYN goes to a server
- *   UNANSWERED          -> REFUSED     that server's refusal is withheld
- *   UNANSWERED, REFUSED -> ANSWERED    the first SYN-ACK of any of its servers
+ * A record has these states and transitions:
  *
- * A record is changed under its flow's lock. A flow has two slots, and gets no record while other handshakes need
- * both. It then leaves only a server that is paused or down.
+ *   any                 -> UNANSWERED  the SYN is sent to a server
+ *   UNANSWERED          -> REFUSED     that server refuses, and the refusal is withheld from the client
+ *   UNANSWERED, REFUSED -> ANSWERED    the first SYN-ACK arrives, from any server that was tried
+ *
+ * A record is changed only under its flow's lock. Each flow hashes to two slots, and gets no record while other
+ * handshakes occupy both. A handshake without a record moves only if its server is paused or down.
  */
 #ifndef SLUICE_HANDSHAKE_H
 #define SLUICE_HANDSHAKE_H
@@ -21,7 +32,7 @@
 #include "../fnat/lport_alloc.h"
 #include "../service/persist.h"
 
-/* So long after its last SYN a record keeps its slot. */
+/* How long a record that is still needed keeps its slot after its last SYN, in jiffies. */
 #define HANDSHAKE_RETENTION SECONDS(4)
 
 static __always_inline struct handshake *handshake_slot(struct flow *flow, __u32 which)
@@ -29,7 +40,7 @@ static __always_inline struct handshake *handshake_slot(struct flow *flow, __u32
 	return TABLE_AT(handshakes, (flow->hash >> 40) ^ which);
 }
 
-/* Reads the flow's slots early, so that their cache misses overlap with those of its entry. */
+/* Prefetches both slots of the flow, so that their cache misses overlap with those for the connection entry. */
 static __always_inline void handshake_prefetch(struct flow *flow)
 {
 	struct handshake *first = handshake_slot(flow, 0), *second = handshake_slot(flow, 1);
@@ -38,6 +49,7 @@ static __always_inline void handshake_prefetch(struct flow *flow)
 		(void)(READ_ONCE(first->key) + READ_ONCE(second->key));
 }
 
+/* Returns the flow's record, or NULL if it has none. */
 static __always_inline struct handshake *handshake_find(struct flow *flow)
 {
 	struct handshake *hs = handshake_slot(flow, 0);
@@ -46,11 +58,16 @@ static __always_inline struct handshake *handshake_find(struct flow *flow)
 		hs = handshake_slot(flow, 1);
 	if (hs && READ_ONCE(hs->key) != flow->key)
 		hs = NULL;
-	OPTIMIZER_HIDE_VAR(hs); /* else callers compare the keys again, and the verifier sees no check for null */
+	/* Otherwise clang makes the callers compare the keys again, and the verifier sees no check for NULL. */
+	OPTIMIZER_HIDE_VAR(hs);
 	return hs;
 }
 
-/* A record that has moved stays for the late answers of its other servers. */
+/*
+ * Tries to take a slot for the flow, and returns whether that succeeded. Another flow's record keeps the slot for
+ * HANDSHAKE_RETENTION if it still waits for a SYN-ACK, or if it has tried several servers, whose late responses must be
+ * recognized. The compare-and-swap decides between two flows that claim the slot at the same time.
+ */
 static __always_inline bool handshake_try_claim(struct handshake *hs, struct flow *flow,
 						enum handshake_kind kind)
 {
@@ -69,6 +86,7 @@ static __always_inline bool handshake_try_claim(struct handshake *hs, struct flo
 	return __sync_val_compare_and_swap(&hs->progress.all, old.all, new.all) == old.all;
 }
 
+/* Creates the flow's record with `real_idx` as its first server. Returns NULL if both slots are occupied. */
 static __always_inline struct handshake *handshake_claim(struct flow *flow, __u32 real_idx,
 							 enum handshake_kind kind)
 {
@@ -87,7 +105,10 @@ static __always_inline struct handshake *handshake_claim(struct flow *flow, __u3
 	return hs;
 }
 
-/* Begins the record of the SYN at l4. */
+/*
+ * Creates the record for the SYN whose TCP header is at offset `l4`, and saves what is needed to send that SYN again.
+ * If the options do not fit, tcp_flag_word stays 0 and the SYN cannot be replayed. Returns 0 if no record was stored.
+ */
 __noinline int handshake_store_syn(CTX_TYPE *ctx, struct flow *flow, __u32 real_idx, __u32 l4,
 				   __u32 kind)
 {
@@ -111,7 +132,10 @@ __noinline int handshake_store_syn(CTX_TYPE *ctx, struct flow *flow, __u32 real_
 	return 1;
 }
 
-/* 1, 2 or 4 by the server's place in the record; 0: it has not been tried. */
+/*
+ * Returns the server's bit for refused_mask: 1, 2 or 4, by its position in the record. Returns 0 if the server has not
+ * been tried.
+ */
 static __always_inline __u32 handshake_server_bit(const struct handshake *hs, __u32 real_idx)
 {
 	return hs->real_idx[0] == real_idx   ? 1
@@ -120,7 +144,10 @@ static __always_inline __u32 handshake_server_bit(const struct handshake *hs, __
 					     : 0;
 }
 
-/* The SYN goes to this server now. */
+/*
+ * Notes that the SYN is being sent to this server, and puts the record into the state UNANSWERED. Does nothing if `hs`
+ * is NULL.
+ */
 __noinline int handshake_add_attempt(struct handshake *hs, __u32 real_idx, __u32 now)
 {
 	if (!hs || DRY_RUN)
@@ -157,13 +184,20 @@ static __always_inline bool sched_is_ranking(__u32 policy)
 	return (policy & POLICY_MASK) == POLICY_OVF;
 }
 
-/* Does it matter which server a client gets? SchedulerKind.java has the same. */
+/*
+ * Returns whether it matters to the scheduler which server a client gets, as with fo, ovf, the hashes, lblc and lblcr.
+ * SchedulerKind.java must agree with this function.
+ */
 static __always_inline bool sched_has_affinity(__u32 policy)
 {
 	return (policy & POLICY_MASK) >= POLICY_FO && (policy & POLICY_MASK) != POLICY_TWOS;
 }
 
-/* The higher the better; 0: the server takes no connection. */
+/*
+ * Returns how suitable a server is for the next attempt. Higher is better, and 0 means that the server takes no new
+ * connections. The score is the weight for ovf, 1 for the hashing schedulers, and the weight per active connection for
+ * all others.
+ */
 __noinline __u64 redispatch_score(__u32 real_idx, __u32 service_idx, __u32 policy)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
@@ -179,7 +213,10 @@ __noinline __u64 redispatch_score(__u32 real_idx, __u32 service_idx, __u32 polic
 	return sched_is_hashing(policy) ? 1 : ((__u64)cand.weight << 24) / (cand.active + 1) + 1;
 }
 
-/* Looks at the ring's next servers; 0: the search is over. */
+/*
+ * Scores the next POOL_LINE servers of the scheduler's ring, and keeps the best untried one in req->search. Returns 0
+ * when the search is over. Only ovf continues after a batch that contained a usable server.
+ */
 __noinline int redispatch_search_line(struct conn_request *req, struct handshake *hs)
 {
 	struct redispatch_search *search;
@@ -206,8 +243,12 @@ __noinline int redispatch_search_line(struct conn_request *req, struct handshake
 #define REDISPATCH_MAX_LINES 64
 
 /*
- * A server that has not been tried, or 0. Most schedulers would name the same one again, so their ring is searched:
- * ovf gets the highest weight, hashes the same server for the same client, others the least loaded of a few.
+ * Returns a server that has not been tried, or 0. Most schedulers would choose the same server again, so the function
+ * searches the scheduler's ring of candidates itself:
+ * - For ovf, it takes the server with the highest weight.
+ * - For the hashing schedulers, it takes the first usable server from a position that depends on the client. The same
+ *   client therefore gets the same server.
+ * - For all others, it takes the least loaded of a few servers.
  */
 static __always_inline __u32 redispatch_find_untried(struct conn_request *req, struct handshake *hs)
 {
@@ -238,8 +279,9 @@ static __always_inline __u32 redispatch_find_untried(struct conn_request *req, s
 }
 
 /*
- * Where the SYN goes next; 0: nowhere. When all have been tried it is the first that has not refused, which may be the
- * present one: that may only have been slow.
+ * Returns the server that gets the SYN next, or 0 if there is none. Prefers a server that has not been tried. If there
+ * is none, or three have been tried, returns the first tried server that is usable and has not refused. That may be the
+ * current server, which may just have been slow.
  */
 __noinline int redispatch_next_server(struct conn_request *req, struct handshake *hs)
 {
@@ -254,7 +296,10 @@ __noinline int redispatch_next_server(struct conn_request *req, struct handshake
 	return 0;
 }
 
-/* Gives an entry, whose flow is locked, another server; 0: it has changed since it had this meta. */
+/*
+ * Assigns another server to a connection entry, and moves the entry between the servers' connection counts. The caller
+ * holds the flow's lock. Returns 0, and changes nothing, if the entry's meta word no longer equals `meta`.
+ */
 __noinline int conn_change_real(struct conn *conn, __u32 meta, __u32 real_idx, __u32 now)
 {
 	if (!conn ||

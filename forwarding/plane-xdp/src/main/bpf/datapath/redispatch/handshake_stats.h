@@ -1,21 +1,36 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * handshake_stats: tells Java when handshakes fail at a server of a service with SERVICE_REDISPATCH.
+ * handshake_stats: detects that TCP handshakes fail at a real server, and wakes the daemon to check that server.
  *
- * in:       SYNs to a server, its refusals, completed handshakes, moves
- * out:      a signal, which wakes Java (Redispatches.java); the count of moves
+ * A periodic health check may take seconds to notice a dead server, but client traffic shows the failure sooner. For
+ * services with SERVICE_REDISPATCH, this file keeps statistics for each server, and sends the daemon a signal
+ * (Redispatches.java) in three cases:
+ * - The server refuses a SYN.
+ * - FAILURE_THRESHOLD sampled SYNs, plus the server's tolerance, go to the server without a completed handshake in
+ *   between.
+ * - A client retransmits its SYN, and no handshake has completed at the server for half a second.
+ *
+ * The file also counts the handshakes that redispatch has moved. The redispatch headers and conn/connection.h call it
+ * at both hooks.
+ *
+ * in:       the SYNs to a server, its refusals, its completed handshakes, and moves to other servers
+ * out:      a signal that wakes the daemon; the counts of moved handshakes
  * maps:     streaks (read, write), signals (write)
  * verdicts: none
  *
- * SYNs are sampled, so processors write a server's line at most some hundred times a second. Clients can cause any
- * signal, which therefore only starts a check. A lost update makes one come a little earlier or later.
+ * SYNs are sampled, so that the CPUs write a server's cache line at most a few hundred times a second. Clients can
+ * provoke any of the signals, so a signal only starts a health check and never takes a server down. Nothing is locked:
+ * a lost update only makes a signal come a little earlier or later.
  */
 #ifndef SLUICE_HANDSHAKE_STATS_H
 #define SLUICE_HANDSHAKE_STATS_H
 
 #include "../../include/maps.h"
 
-/* In jiffies; config.half_second is half a second. */
+/*
+ * Periods in jiffies, for each server: at most one SYN is sampled in about 15 ms, at most one signal is sent in 100 ms,
+ * and the tolerance falls by one every 10 s.
+ */
 #define SAMPLE_PERIOD (config.half_second / 32)
 #define SIGNAL_PERIOD (config.half_second / 5)
 #define TOLERANCE_DECAY_PERIOD (config.half_second * 20)
@@ -23,9 +38,13 @@
 #define FAILURE_THRESHOLD 2
 #define MAX_TOLERANCE 6
 
-/* Of a server's refusals so many in a SIGNAL_PERIOD become SYNs at once. A flood gets no more out of us. */
+/*
+ * How many of a server's refusals in one SIGNAL_PERIOD may be retried immediately at another server. The limit keeps a
+ * flood from making the director generate more SYNs than that.
+ */
 #define MAX_IMMEDIATE_RETRIES 16
 
+/* Wakes the daemon through the ring buffer `signals`. The meaning of `index` depends on `kind`. */
 static __always_inline void signal_send(enum signal kind, __u32 index)
 {
 	__u64 signal = (__u64)kind << 32 | index;
@@ -33,6 +52,7 @@ static __always_inline void signal_send(enum signal kind, __u32 index)
 	bpf_ringbuf_output(&signals, &signal, sizeof(signal), 0);
 }
 
+/* Sends a signal about the server, at most once per SIGNAL_PERIOD, and renews its budget of immediate retries. */
 static __always_inline void handshake_stats_signal(struct handshake_stats *stats, enum signal kind,
 						   __u32 real_idx, __u32 now)
 {
@@ -43,7 +63,11 @@ static __always_inline void handshake_stats_signal(struct handshake_stats *stats
 	signal_send(kind, real_idx);
 }
 
-/* repeated: the client has waited in vain. Schedulers that count connections may send this server no other. */
+/*
+ * Counts a sampled SYN, and sends a signal if too many SYNs are pending. `repeated` means that the client has
+ * retransmitted the SYN. One such SYN can be enough for a signal, because a scheduler that counts connections may send
+ * no further SYN to a server whose handshakes hang.
+ */
 __noinline int handshake_stats_sample_syn(__u32 real_idx, __u32 now, int repeated)
 {
 	struct handshake_stats *stats = TABLE_AT(streaks, real_idx);
@@ -67,7 +91,7 @@ static __always_inline void handshake_stats_on_syn(__u32 real_idx, __u32 now, bo
 		handshake_stats_sample_syn(real_idx, now, repeated);
 }
 
-/* Has handshake_stats_on_completion() anything to do? */
+/* Returns whether the server has pending SYNs. If it has none, the caller can skip handshake_stats_on_completion(). */
 static __always_inline bool handshake_stats_has_pending(__u32 real_idx)
 {
 	struct handshake_stats *stats = TABLE_AT(streaks, real_idx);
@@ -76,8 +100,10 @@ static __always_inline bool handshake_stats_has_pending(__u32 real_idx)
 }
 
 /*
- * With direct routing a handshake takes the client's round trip, so several overlap at a healthy server. Each false
- * alarm raises the threshold by one, and each TOLERANCE_DECAY_PERIOD lowers it.
+ * Notes that a handshake has completed at the server, and clears its count of pending SYNs. With direct routing, the
+ * director sees the completion only after the client's round trip, so several handshakes overlap even at a healthy
+ * server. If the count had reached the threshold, that was a false alarm, and the server's tolerance rises by one. It
+ * falls by one after each TOLERANCE_DECAY_PERIOD.
  */
 __noinline int handshake_stats_on_completion(__u32 real_idx, __u32 now)
 {
@@ -97,7 +123,7 @@ __noinline int handshake_stats_on_completion(__u32 real_idx, __u32 now)
 	return 0;
 }
 
-/* 1: another server may be tried at once. */
+/* Signals that the server has refused a SYN. Returns 1 if the rate limit allows trying another server immediately. */
 __noinline int handshake_stats_on_refusal(__u32 real_idx, __u32 now)
 {
 	struct handshake_stats *stats = TABLE_AT(streaks, real_idx);
@@ -109,7 +135,11 @@ __noinline int handshake_stats_on_refusal(__u32 real_idx, __u32 now)
 	       __sync_fetch_and_add(&stats->retries, 1) < MAX_IMMEDIATE_RETRIES;
 }
 
-/* The sweep finds failed handshakes by their entries, and would take one that has moved for established. */
+/*
+ * Adds `delta` to the number of failed handshakes that have moved away from the server, and also counts a refusal if
+ * `refused` is set. The daemon's sweep normally finds failed handshakes by their half-open entries. Without this count,
+ * it would take a handshake that has moved for one that was established.
+ */
 __noinline int handshake_stats_count_abandoned(__u32 real_idx, int delta, int refused)
 {
 	struct handshake_stats *stats = TABLE_AT(streaks, real_idx);
@@ -122,7 +152,10 @@ __noinline int handshake_stats_count_abandoned(__u32 real_idx, int delta, int re
 	return 0;
 }
 
-/* A connection has left this server. No server has the number 0: there Java sees that it has to look. */
+/*
+ * Counts a connection that redispatch has moved away from this server. No server has the index 0, so that slot serves
+ * as a flag, by which the daemon knows that some server has a count to collect.
+ */
 static __always_inline void handshake_stats_count_move(__u32 real_idx)
 {
 	struct handshake_stats *stats = TABLE_AT(streaks, real_idx),

@@ -1,14 +1,31 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * redispatch: a client's SYN goes to another server when its handshake fails (docs/development/redispatch.md).
+ * redispatch: sends a client's SYN to another real server when the TCP handshake fails
+ * (docs/development/redispatch.md).
+ *
+ * Suppose that a server has just crashed, and its health check has not noticed yet. The client's SYN gets a reset or no
+ * response. The client's retransmitted SYN would find the half-open entry and go to the same server again. For services
+ * with SERVICE_REDISPATCH, this file moves the entry to another server instead, so that the client's connection attempt
+ * still succeeds.
+ *
+ * This file handles the client's side. The slow path of both hooks (conn/connection.h) calls two functions:
+ * - redispatch_syn() decides what happens to a SYN whose flow already has an entry: the SYN stays with its server,
+ *   moves, or is dropped.
+ * - redispatch_on_open() begins to track the handshake of a new connection. The fast path calls
+ *   redispatch_begin_handshake() for that.
+ *
+ * handshake.h keeps the handshake record, which lists the servers that were tried. redispatch_reply.h handles the
+ * servers' responses.
  *
  * in:       a SYN to a service with SERVICE_REDISPATCH
- * out:      its entry's server and state
- * maps:     those of handshake, server_watch and open
+ * out:      the server and the state of the SYN's connection entry
+ * maps:     those of handshake, handshake_stats and open
  * verdicts: contended, withheld
  *
- * A half-open entry is SYN_RECV while it may move, and SYNACK once a SYN has carried data to its server. Clients
- * repeat such a SYN without the data, and a state reaches other planes and directors.
+ * A handshake must not move once a SYN has carried data to its server (TCP Fast Open). Clients retransmit such a SYN
+ * without the data, so the entry has to remember it. A half-open entry therefore has the state SYN_RECV while it may
+ * move, and SYNACK after a SYN with data. The fact is stored as a state because states are copied to other data planes
+ * and directors.
  */
 #ifndef SLUICE_REDISPATCH_H
 #define SLUICE_REDISPATCH_H
@@ -18,12 +35,18 @@
 #include "handshake_stats.h"
 #include "../packet/trace.h"
 
-/* A SYN that follows sooner is a duplicate, not a client's retransmission. */
+/*
+ * 250 ms, in jiffies. A SYN that follows the previous one sooner is a duplicate from the network, and not the client's
+ * retransmission.
+ */
 #define MIN_SYN_RETRANSMIT_DELAY (config.half_second / 2)
 
-/* For so long after a connection's last packet, a copy of its own SYN may still arrive. */
+/*
+ * 2.5 s, in jiffies. For this long after a connection's last packet, a delayed duplicate of its SYN may still arrive.
+ */
 #define SYN_DUPLICATE_WINDOW (config.half_second * 5)
 
+/* Returns whether the server's replies pass through the director, as they do with NAT and full NAT. */
 static __always_inline bool real_replies_pass_here(__u32 real_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
@@ -31,7 +54,10 @@ static __always_inline bool real_replies_pass_here(__u32 real_idx)
 	return real && real->method == METHOD_NAT;
 }
 
-/* The first SYN of a connection, which has no data, goes to this server. */
+/*
+ * Begins to track a handshake whose first SYN, which has no data, is being sent to this server. Counts the SYN, and
+ * creates a handshake record if the server's replies pass through the director.
+ */
 static __always_inline void redispatch_begin_handshake(CTX_TYPE *ctx, struct flow *flow,
 						       __u32 real_idx, __u32 l4,
 						       enum handshake_kind kind)
@@ -41,7 +67,11 @@ static __always_inline void redispatch_begin_handshake(CTX_TYPE *ctx, struct flo
 		handshake_store_syn(ctx, flow, real_idx, l4, kind);
 }
 
-/* Reads the SYN of parsed_headers_scratch(); 0: it is none that this stage is for. Later fragments may have data. */
+/*
+ * Stores the sequence number and the header offset of the current packet (parsed_headers_scratch()) in `req`, and
+ * whether it carries data. Returns 0 unless the packet is a TCP SYN without ACK. A fragmented SYN counts as carrying
+ * data, because its later fragments may contain some.
+ */
 __noinline int redispatch_read_syn(CTX_TYPE *ctx, struct conn_request *req)
 {
 	struct parsed_headers *hdrs = parsed_headers_scratch();
@@ -62,18 +92,21 @@ __noinline int redispatch_read_syn(CTX_TYPE *ctx, struct conn_request *req)
 	return 1;
 }
 
-/* The record of the handshake that began with the sequence number req->syn_seq. */
+/* Returns the flow's handshake record if its SYN had the sequence number req->syn_seq, and otherwise NULL. */
 static __always_inline struct handshake *handshake_find_by_seq(struct conn_request *req)
 {
 	struct handshake *hs = handshake_find(&req->flow);
 
 	if (hs && hs->syn_seq != req->syn_seq)
 		hs = NULL;
-	OPTIMIZER_HIDE_VAR(hs); /* as in handshake_find() */
+	OPTIMIZER_HIDE_VAR(hs); /* keeps the check for NULL visible to the verifier, as in handshake_find() */
 	return hs;
 }
 
-/* Gives the entry of a SYN the state that says whether it may move. */
+/*
+ * Sets the state of a SYN's entry to SYN_RECV, in which it may move, or to SYNACK if the SYN carries data. In the
+ * second case the handshake record is deleted. An established entry is left unchanged.
+ */
 __noinline int redispatch_set_half_open(struct conn_request *req)
 {
 	struct handshake *hs;
@@ -94,7 +127,10 @@ __noinline int redispatch_set_half_open(struct conn_request *req)
 	return 0;
 }
 
-/* May a client leave this server before it is paused or down? */
+/*
+ * Returns whether a client may be moved away from this server while the server is neither paused nor down. That
+ * requires NAT or full NAT, and a service without persistence.
+ */
 __noinline int redispatch_may_leave_server(__u32 real_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
@@ -103,7 +139,11 @@ __noinline int redispatch_may_leave_server(__u32 real_idx)
 	return service && real->method == METHOD_NAT && !service->persistence;
 }
 
-/* Does the handshake leave a server that is neither paused nor down? Silence may be no more than a lost packet. */
+/*
+ * Returns whether the handshake should leave a server that is neither paused nor down. A refusal is a sufficient
+ * reason. Silence for MIN_SYN_RETRANSMIT_DELAY may be just a lost packet, so it is not sufficient if the scheduler ties
+ * clients to servers, or if the handshake reuses an entry that may belong to a live connection.
+ */
 __noinline int redispatch_attempt_failed(struct handshake *hs, __u32 real_idx, __u32 now)
 {
 	struct service *service = TABLE_AT(services, real_service_idx(real_idx));
@@ -119,18 +159,26 @@ __noinline int redispatch_attempt_failed(struct handshake *hs, __u32 real_idx, _
 		       SERVICE_RING(service, READ_ONCE(service->active_ring) & 1)->policy);
 }
 
-/* What a SYN means for the entry that its flow has. */
+/* What to do with a SYN whose flow already has a connection entry. */
 enum syn_action {
-	SYN_ORDINARY, /* as without redispatch */
-	SYN_NEW_HANDSHAKE,   /* another handshake, with the same server */
-	SYN_MAYBE_DUPLICATE, /* the same, or a duplicate: it gets no record, so a refusal does not move it */
-	SYN_DROP,    /* a duplicate is not missed, and a new connection repeats its SYN */
-	SYN_KEEP_SERVER,    /* with its server, whatever has become of that */
-	SYN_RESCHEDULE,  /* the scheduler chooses again */
-	SYN_REDISPATCH,    /* to redispatch_next_server() */
+	SYN_ORDINARY, /* process the SYN as without redispatch */
+	SYN_NEW_HANDSHAKE,   /* begin a new handshake with the entry's server */
+	/*
+	 * Begin a handshake with the entry's server, but without a record. The SYN may be a duplicate from the entry's
+	 * connection, so a refusal must not move the entry.
+	 */
+	SYN_MAYBE_DUPLICATE,
+	SYN_DROP,    /* drop it: nobody misses a duplicate, and a new connection retransmits its SYN */
+	SYN_KEEP_SERVER,    /* send it to the entry's server, even if that is paused or down */
+	SYN_RESCHEDULE,  /* delete the entry, so that the scheduler chooses again */
+	SYN_REDISPATCH,    /* move the entry to redispatch_next_server() */
 };
 
-/* A SYN on an entry that is closing or closed. Its connection may be half closed, and still carry data. */
+/*
+ * Returns the enum syn_action for a SYN whose entry is closing or closed. The SYN usually opens a new connection from
+ * the same client port. But it may be a delayed duplicate, and the entry's connection may be half closed and still
+ * carry data.
+ */
 __noinline int redispatch_classify_reuse(struct conn_request *req, struct conn *conn)
 {
 	struct real *real = req ? TABLE_AT(reals, req->meta) : NULL;
@@ -143,7 +191,8 @@ __noinline int redispatch_classify_reuse(struct conn_request *req, struct conn *
 	maybe_duplicate =
 		conn_state(req->meta) != ST_TIME_WAIT && (!hs || hs->syn_seq == req->syn_seq) &&
 		(__s32)(req->flow.now - READ_ONCE(conn->last_seen)) < (__s32)SYN_DUPLICATE_WINDOW;
-	if (maybe_duplicate && real->flags & REAL_DRAINED && !real_is_down(real)) /* either kind of pause */
+	/* the server is paused, either by an operator or by a failing health check */
+	if (maybe_duplicate && real->flags & REAL_DRAINED && !real_is_down(real))
 		return SYN_DROP;
 	if (!conn_is_usable(conn, req->meta, EV_SYN, req->flow.now))
 		return SYN_ORDINARY;
@@ -152,7 +201,10 @@ __noinline int redispatch_classify_reuse(struct conn_request *req, struct conn *
 	return maybe_duplicate ? SYN_MAYBE_DUPLICATE : SYN_NEW_HANDSHAKE;
 }
 
-/* Does a server that is running get no new connections? A drained one that may be off is also paused. */
+/*
+ * Returns whether an operator has drained the server, which is running but gets no new connections. A drained server
+ * that may not be running is also marked as paused, and does not count.
+ */
 static __always_inline bool real_is_drained(const struct real *real)
 {
 	return (real->flags & (REAL_REMOVED | REAL_LOST | REAL_DRAINED | REAL_DRAIN_EXPIRED)) ==
@@ -160,7 +212,11 @@ static __always_inline bool real_is_drained(const struct real *real)
 	       !real->paused;
 }
 
-/* An enum syn_action. Sets req->meta to the entry's, and req->previous_idx to the server that a handshake leaves. */
+/*
+ * Returns the enum syn_action for a SYN; docs/development/redispatch.md has the rules as a table. The caller holds the
+ * flow's lock. Sets req->meta to the entry's meta word. If a handshake is rescheduled, sets req->previous_idx to the
+ * server that it leaves.
+ */
 __noinline int redispatch_classify_syn(struct conn_request *req)
 {
 	struct handshake *hs;
@@ -182,25 +238,37 @@ __noinline int redispatch_classify_syn(struct conn_request *req)
 	if (!server_accepted && !real_is_paused_or_down(real) &&
 	    req->flow.now - READ_ONCE(ref.conn->last_seen) >= MIN_SYN_RETRANSMIT_DELAY)
 		handshake_stats_on_syn(req->meta & REAL_MASK, req->flow.now, true);
-	/* The server repeats its SYN-ACK when the client repeats its SYN, so the client may be connected by now. */
+	/*
+	 * A SYN with data never moves. Nor does a SYN that a drained server may have accepted: that server retransmits
+	 * its SYN-ACK at the same time as the client its SYN, so the client may be connected by now.
+	 */
 	if (req->has_data ||
 	    (real_is_drained(real) && (server_accepted || !real_replies_pass_here(req->meta))))
 		return SYN_KEEP_SERVER;
-	if (conn_state(req->meta) == ST_SYNACK) /* also by secure_tcp, after a SYN-ACK */
+	if (conn_state(req->meta) == ST_SYNACK) /* a SYN has carried data or, with secure_tcp, a SYN-ACK has passed */
 		return server_accepted ? SYN_ORDINARY : SYN_KEEP_SERVER;
-	if (!real->paused && persist_keeps_ftp_sessions(req->meta & REAL_MASK)) /* no other server expects a data connection */
+	/* only this server expects the client's FTP data connection */
+	if (!real->paused && persist_keeps_ftp_sessions(req->meta & REAL_MASK))
 		return SYN_KEEP_SERVER;
 	if (real_is_down(real) || (real->paused && !server_accepted)) {
 		req->previous_idx = req->meta & REAL_MASK;
 		return SYN_RESCHEDULE;
 	}
-	if (!hs) /* without any record, a SYN-ACK may have passed */
+	/*
+	 * A record with another sequence number shows that this is a new handshake. Without any record, a SYN-ACK may
+	 * already have passed, so the entry must not become movable.
+	 */
+	if (!hs)
 		return handshake_find(&req->flow) ? SYN_NEW_HANDSHAKE : SYN_ORDINARY;
 	return redispatch_attempt_failed(hs, req->meta & REAL_MASK, req->flow.now) ? SYN_REDISPATCH
 										   : SYN_ORDINARY;
 }
 
-/* Counts and traces a move, before handshake_add_attempt(). A reused entry was no new connection to its first server. */
+/*
+ * Counts and traces a move away from the server `from_idx`. Must be called before handshake_add_attempt() changes the
+ * record. A handshake that reused an entry was not counted as a new connection at its first server, so it does not
+ * count as abandoned there.
+ */
 __noinline int redispatch_report_move(struct handshake *hs, __u32 from_idx)
 {
 	if (!hs || hs->progress.kind != HANDSHAKE_REUSED || hs->progress.tried_count > 1)
@@ -211,7 +279,10 @@ __noinline int redispatch_report_move(struct handshake *hs, __u32 from_idx)
 	return 0;
 }
 
-/* Moves the entry that redispatch_classify_syn() has seen; to 0: deletes it. */
+/*
+ * Moves the entry that redispatch_classify_syn() has examined to the server `to_idx`, and clears the entry's local
+ * port. If `to_idx` is 0, deletes the entry instead. The caller holds the flow's lock.
+ */
 __noinline int redispatch_move_conn(struct conn_request *req, __u32 to_idx)
 {
 	struct handshake *hs;
@@ -232,7 +303,7 @@ __noinline int redispatch_move_conn(struct conn_request *req, __u32 to_idx)
 	return 0;
 }
 
-/* Counts a server as one that has refused, so that the next attempt goes to another. */
+/* Marks a server in the handshake record as if it had refused, so that the next attempt goes to another server. */
 __noinline int redispatch_skip_server(struct conn_request *req, __u32 real_idx)
 {
 	struct handshake *hs = req && !DRY_RUN ? handshake_find_by_seq(req) : NULL;
@@ -244,7 +315,10 @@ __noinline int redispatch_skip_server(struct conn_request *req, __u32 real_idx)
 	return 0;
 }
 
-/* Does the client reach this server from the same port through another service? Then the server is skipped. */
+/*
+ * Returns whether the client already reaches this server from the same port through another service (nat/collision.h).
+ * In that case, also marks the server as skipped.
+ */
 static __always_inline bool redispatch_skip_colliding(struct conn_request *req, __u32 real_idx)
 {
 	if (!conn_collides(req, real_idx))
@@ -253,7 +327,10 @@ static __always_inline bool redispatch_skip_colliding(struct conn_request *req, 
 	return true;
 }
 
-/* Only a record that has its answer cannot move the entry. */
+/*
+ * Deletes the flow's handshake record, so that it cannot move the entry. A record in the state ANSWERED can no longer
+ * cause a move, and is kept.
+ */
 static __always_inline void handshake_drop_unanswered(struct conn_request *req)
 {
 	struct handshake *hs = DRY_RUN ? NULL : handshake_find(&req->flow);
@@ -262,7 +339,13 @@ static __always_inline void handshake_drop_unanswered(struct conn_request *req)
 		WRITE_ONCE(hs->key, 0);
 }
 
-/* A packet whose flow may have an entry. FLOW_EXISTS: go on as usual; else FLOW_NEW, a real's number or -verdict. */
+/*
+ * Applies redispatch to a packet whose flow may have an entry. Only SYNs are affected. Returns one of:
+ * - FLOW_EXISTS: continue with the normal connection lookup. The entry may have been moved.
+ * - FLOW_NEW: the entry was deleted, so open a new connection.
+ * - A server's index: send the SYN to that server.
+ * - A negated verdict: drop the SYN.
+ */
 __noinline int redispatch_syn(CTX_TYPE *ctx, struct conn_request *req)
 {
 	int action, to_idx, result = FLOW_EXISTS;
@@ -303,7 +386,7 @@ __noinline int redispatch_syn(CTX_TYPE *ctx, struct conn_request *req)
 	return result;
 }
 
-/* The SYN proxy calls this server for a client that has answered its cookie. */
+/* Begins to track the SYN proxy's handshake with this server, for a client that has returned a valid cookie. */
 static __always_inline void redispatch_begin_synproxy(struct flow *flow, __u32 real_idx)
 {
 	struct handshake *hs = handshake_claim(flow, real_idx, HANDSHAKE_PROXIED);
@@ -314,7 +397,10 @@ static __always_inline void redispatch_begin_synproxy(struct flow *flow, __u32 r
 	handshake_stats_on_syn(real_idx, flow->now, false);
 }
 
-/* Follows conn_open(), and returns its result. */
+/*
+ * Begins to track the handshake of a connection that conn_open() has just opened. If the SYN was rescheduled, continues
+ * its existing record. `real_idx` is the result of conn_open(), and is returned unchanged.
+ */
 __noinline int redispatch_on_open(CTX_TYPE *ctx, struct conn_request *req, int real_idx)
 {
 	struct handshake *hs;

@@ -1,14 +1,27 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * redispatch_reply: what becomes of a server's answer to a SYN that may go to several servers.
+ * redispatch_reply: decides whether a server's response to a SYN reaches the client, when redispatch may send that SYN
+ * to several servers.
  *
- * in:       a SYN-ACK or refusal; the client's flow and the server
- * out:      whether the client gets it; the entry's server and local port; a SYN to send again
+ * Redispatch (redispatch.h) moves a failing TCP handshake to another real server. The client must not notice that, so
+ * this file filters the servers' responses:
+ * - A refusal (a reset, or an ICMP "destination unreachable") is withheld, that is, dropped, as long as another server
+ *   can be tried. Where possible, the reset is turned into the client's SYN and processed again at once
+ *   (hooks/syn_replay.h). Otherwise the client's own retransmission moves the handshake.
+ * - The first SYN-ACK wins. If server A was only slow, and responds after the entry has moved to server B, the entry
+ *   moves back to A.
+ * - The other servers' later responses are withheld. The client sees only one server's SYN-ACK, so it can send data to
+ *   only that server.
+ *
+ * The reply paths of NAT (nat/nat_reply.h) and full NAT (fnat/fnat.h) call redispatch_read_reply(),
+ * redispatch_match_reply() and redispatch_filter_reply(), in that order, at both hooks. The ICMP programs call
+ * redispatch_filter_icmp(). The servers that have received the SYN are listed in the flow's handshake record
+ * (handshake.h).
+ *
+ * in:       a SYN-ACK or a refusal; the client's flow, and the server that sent the packet
+ * out:      whether the client gets the packet; the entry's server and local port; a SYN to send again
  * maps:     replays (write); those of handshake and handshake_stats
  * verdicts: withheld
- *
- * The first SYN-ACK wins, also that of a server which the entry has left. The client sees no other, so it can send
- * data to one server only.
  */
 #ifndef SLUICE_REDISPATCH_REPLY_H
 #define SLUICE_REDISPATCH_REPLY_H
@@ -17,7 +30,10 @@
 #include "../nat/nat_vip.h"
 #include "redispatch.h"
 
-/* 0 -> for PROGRAM_SYN_REPLAY; a processor has one packet at a time. */
+/*
+ * Passes the SYN that is to be sent again to PROGRAM_SYN_REPLAY. One entry per CPU is enough, because a CPU processes
+ * one packet at a time.
+ */
 PERCPU_MAP(replays, struct syn_replay, 1);
 
 static __always_inline struct syn_replay *syn_replay_scratch(void)
@@ -27,15 +43,19 @@ static __always_inline struct syn_replay *syn_replay_scratch(void)
 	return bpf_map_lookup_elem(&replays, &zero);
 }
 
-/* req->reply_state */
+/* The values of conn_request.reply_state, which says whether the current packet responds to a tracked SYN. */
 enum syn_reply_state {
 	SYN_REPLY_NONE,
-	SYN_REPLY_POSSIBLE, /* the packet may answer a SYN with the number req->syn_seq */
-	SYN_REPLY_MATCHED,	 /* it does, and redispatch_filter_reply() has yet to decide */
-	SYN_REPLY_ICMP_ERROR,	 /* the same of an ICMP error */
+	SYN_REPLY_POSSIBLE, /* a SYN-ACK or reset that may respond to the SYN with req->syn_seq */
+	SYN_REPLY_MATCHED,	 /* it matches a handshake record, and awaits redispatch_filter_reply() */
+	SYN_REPLY_ICMP_ERROR,	 /* like SYN_REPLY_MATCHED, but the packet is an ICMP error */
 };
 
-/* Reads the server's packet, that of parsed_headers_scratch(). lport: the local port that it goes to, if any. */
+/*
+ * Checks whether the server's packet (parsed_headers_scratch()) may respond to a SYN. If so, sets req->reply_state, and
+ * stores that SYN's sequence number, in the client's numbering, in req->syn_seq. `lport` is the local port to which the
+ * packet is addressed, or NULL if there is none. Always returns 0.
+ */
 __noinline int redispatch_read_reply(CTX_TYPE *ctx, struct conn_request *req,
 				     struct local_port *lport)
 {
@@ -53,7 +73,10 @@ __noinline int redispatch_read_reply(CTX_TYPE *ctx, struct conn_request *req,
 	return 0;
 }
 
-/* Has this server got the SYN that the packet answers? */
+/*
+ * Returns whether the flow's handshake record shows that this server received the SYN to which the packet responds. If
+ * so, sets req->reply_state to SYN_REPLY_MATCHED.
+ */
 __noinline int redispatch_match_reply(struct conn_request *req, __u32 real_idx)
 {
 	struct handshake *hs = req && svc_has_redispatch(req->flow.service_idx)
@@ -66,7 +89,11 @@ __noinline int redispatch_match_reply(struct conn_request *req, __u32 real_idx)
 	return 1;
 }
 
-/* Can the client have sent nothing but SYNs? Behind the SYN proxy its entry is established from the start. */
+/*
+ * Returns whether the handshake may still change its server, because no server can have received more than SYNs.
+ * Normally the entry's state shows that. Behind the SYN proxy an entry is established from the start, so the record
+ * decides.
+ */
 static __always_inline bool redispatch_is_undecided(struct handshake *hs, __u32 meta)
 {
 	if (hs->progress.kind == HANDSHAKE_PROXIED)
@@ -75,7 +102,7 @@ static __always_inline bool redispatch_is_undecided(struct handshake *hs, __u32 
 	return conn_state(meta) == ST_SYN_RECV;
 }
 
-/* Where the record of a proxied handshake has this server's port. */
+/* Returns the field in which the record of a proxied handshake keeps the local port that was used for this server. */
 static __always_inline __u32 *handshake_lport_slot(struct handshake *hs, __u32 real_idx)
 {
 	return hs->real_idx[0] == real_idx   ? &hs->lport_slot[0]
@@ -83,20 +110,26 @@ static __always_inline __u32 *handshake_lport_slot(struct handshake *hs, __u32 r
 					     : &hs->lport_slot[2];
 }
 
-/* Gives the entry back to a server and port that it has left; 0: they cannot have it. */
+/*
+ * Moves the entry back to a server that it has left, together with the local port that it had there. The caller holds
+ * the flow's lock. Returns 0 if that is not allowed, or if the port now belongs to another flow.
+ */
 __noinline int redispatch_move_back(struct conn_request *req, struct handshake *hs, __u32 real_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
 	struct local_port *lport;
 	struct conn_ref ref;
 
-	/* A server with direct routing may have answered unseen. */
+	/*
+	 * If the current server uses direct routing, it may have sent the client a SYN-ACK that the director has not
+	 * seen.
+	 */
 	if (!req || !hs || !real || real_is_paused_or_down(real) || persist_service(req) ||
 	    !real_replies_pass_here(req->meta & REAL_MASK) || !conn_find_ref(&req->flow, &ref))
 		return 0;
 	if (!req->lport_slot && hs->progress.kind == HANDSHAKE_PROXIED)
 		req->lport_slot = *handshake_lport_slot(hs, real_idx);
-	/* lport_claim() needs this flow's lock, so the port stays ours. */
+	/* No other flow can take the port meanwhile, because lport_claim() would need this flow's lock. */
 	lport = req->lport_slot ? TABLE_AT(local_ports, req->lport_slot - 1) : NULL;
 	if ((lport && (READ_ONCE(lport->key) != req->flow.key || lport->real_idx != real_idx)) ||
 	    !conn_change_real(ref.conn, req->meta, real_idx, req->flow.now))
@@ -115,7 +148,10 @@ __noinline int redispatch_move_back(struct conn_request *req, struct handshake *
 	return 1;
 }
 
-/* Is the answer from the entry's server, and to its port? Sets req->meta to the entry's; 0: there is none. */
+/*
+ * Returns whether the response comes from the entry's current server and, if it is addressed to a local port, goes to
+ * the entry's current port. Sets req->meta to the entry's meta word, which stays 0 if the flow has no entry.
+ */
 __noinline int redispatch_is_current_server(struct conn_request *req, __u32 real_idx)
 {
 	struct conn_lport conn_lport;
@@ -133,7 +169,11 @@ __noinline int redispatch_is_current_server(struct conn_request *req, __u32 real
 		 (conn_lport.addr_flags & (MAX_LOCAL_ADDRS - 1)) == lport->addr_idx));
 }
 
-/* Has the SYN sent again now: by PROGRAM_SYN_REPLAY, or behind the SYN proxy by Java. */
+/*
+ * Arranges for the SYN to be sent again immediately. Normally it saves the SYN for PROGRAM_SYN_REPLAY, which turns the
+ * reset into that SYN; an ICMP error is not replayed. Behind the SYN proxy, it signals the daemon to run the
+ * retransmission program.
+ */
 __noinline int redispatch_retry_now(struct conn_request *req, struct handshake *hs, __u32 real_idx)
 {
 	struct nat_lookup *nat = nat_lookup_scratch();
@@ -158,7 +198,10 @@ __noinline int redispatch_retry_now(struct conn_request *req, struct handshake *
 	return 0;
 }
 
-/* The last server has refused for the first time. May another one be back when the client repeats its SYN? */
+/*
+ * Returns whether to withhold a refusal although no other server is available. That is done once, for the first
+ * refusal, if the service has a paused or down server that may be back when the client retransmits its SYN.
+ */
 static __always_inline bool redispatch_awaits_recovery(struct handshake *hs, struct real *real)
 {
 	struct service *service = TABLE_AT(services, real->service_idx);
@@ -167,13 +210,14 @@ static __always_inline bool redispatch_awaits_recovery(struct handshake *hs, str
 	       !real_is_paused_or_down(real);
 }
 
-/* A little less than the second after which a SYN is repeated. */
+/* 0.9 s, in jiffies: slightly less than the second after which a SYN is retransmitted. */
 #define MIN_REFUSAL_INTERVAL (config.half_second * 9 / 5)
 
 /*
- * Behind the SYN proxy, each of a client's window probes becomes a SYN, and Linux sends two of them within 0.75 s. If
- * each refusal counted, the client would be reset before a check can pause the server. So the refusals of one server
- * count only about once a second.
+ * Returns whether a repeated refusal by the same server comes too early to count. Behind the SYN proxy, each of a
+ * client's window probes becomes a SYN, and Linux sends two probes within 0.75 s. If every refusal counted, the client
+ * would be reset before a health check could pause the server. So the refusals of one server count only about once a
+ * second.
  */
 static __always_inline bool redispatch_refusal_too_soon(struct handshake *hs, __u32 real_idx,
 							__u32 now)
@@ -185,20 +229,26 @@ static __always_inline bool redispatch_refusal_too_soon(struct handshake *hs, __
 }
 
 /*
- * The entry's server refuses; 1: that is withheld. A client that may not leave it tries it again, until the check has
- * paused it.
+ * Handles a refusal by the entry's current server. Returns true if the refusal is withheld, and false if it goes to the
+ * client. The client gets the third refusal, the refusal of the third server, and normally any refusal when no server
+ * is left to try. A client that may not leave its server, as with persistence, tries the same server again until a
+ * health check has paused it.
  */
 static __always_inline bool redispatch_handle_refusal(struct conn_request *req,
 						      struct handshake *hs, __u32 real_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
 
-	/* The SYN proxy's own refusal comes after the whole timeout. */
+	/*
+	 * A late refusal always passes. That includes the reset that the SYN proxy itself generates after the whole
+	 * timeout.
+	 */
 	if (!real || req->flow.now - hs->progress.syn_sent_at + MAX_CLOCK_SKEW >
 			     config.timeout[ST_SYN_RECV] / 2)
 		return false;
 	req->retry_now = handshake_stats_on_refusal(real_idx, req->flow.now);
-	if (hs->progress.state == HANDSHAKE_ANSWERED) /* the client may yet get that SYN-ACK */
+	/* the client may still receive the earlier SYN-ACK, so the entry must not move */
+	if (hs->progress.state == HANDSHAKE_ANSWERED)
 		return false;
 	if (!real_is_paused_or_down(real) || persist_keeps_ftp_sessions(real_idx)) {
 		if (redispatch_refusal_too_soon(hs, real_idx, req->flow.now)) {
@@ -223,7 +273,7 @@ static __always_inline bool redispatch_handle_refusal(struct conn_request *req,
 	return true;
 }
 
-/* The flow is locked. 1: the answer is withheld. */
+/* Returns true if the server's response is withheld. The caller holds the flow's lock. */
 static __always_inline bool redispatch_filter_reply_locked(struct conn_request *req,
 							   struct handshake *hs, __u32 real_idx)
 {
@@ -246,7 +296,10 @@ static __always_inline bool redispatch_filter_reply_locked(struct conn_request *
 	return false;
 }
 
-/* Decides about an answer that redispatch_match_reply(); 1: it is withheld. */
+/*
+ * Decides about a response that redispatch_match_reply() has matched. Returns 1 if the response is withheld, and 0 if
+ * it goes to the client.
+ */
 __noinline int redispatch_filter_reply(struct conn_request *req, __u32 real_idx)
 {
 	struct conn_lock *lock = req ? conn_lock(&req->flow) : NULL;
@@ -254,7 +307,7 @@ __noinline int redispatch_filter_reply(struct conn_request *req, __u32 real_idx)
 	bool withheld;
 
 	if (!lock)
-		return 1; /* the SYN is repeated */
+		return 1; /* the lock is contended; a retransmitted SYN will bring another response */
 	hs = handshake_find_by_seq(req);
 	withheld = hs && redispatch_filter_reply_locked(req, hs, real_idx);
 	conn_unlock(lock);
@@ -264,7 +317,10 @@ __noinline int redispatch_filter_reply(struct conn_request *req, __u32 real_idx)
 	return withheld;
 }
 
-/* Is it a "destination unreachable" that makes a client give up? Not "fragmentation needed". */
+/*
+ * Returns whether the ICMP packet, whose IP header is at offset `l3`, is a "destination unreachable" that makes a
+ * client give up. "Fragmentation needed" does not count.
+ */
 static __always_inline bool icmp_is_unreachable(CTX_TYPE *ctx, __u32 l3, __u32 family)
 {
 	__u8 *ip = (__u8 *)CTX_FIELD(ctx, data) + (l3 & 0x1f), *icmp;
@@ -278,7 +334,11 @@ static __always_inline bool icmp_is_unreachable(CTX_TYPE *ctx, __u32 l3, __u32 f
 	return family == FAMILY_IPV6 ? icmp[0] == 1 : icmp[0] == 3 && icmp[1] != 4;
 }
 
-/* Firewalls and routers refuse by ICMP. The error is ready for the client of nat_lookup_scratch(); 1: it is withheld. */
+/*
+ * Treats an ICMP "destination unreachable" as a refusal by the server `real_idx`, because firewalls and routers refuse
+ * connections that way. Called after the error has been translated for the client in nat_lookup_scratch(). Returns 1 if
+ * the error is withheld.
+ */
 __noinline int redispatch_filter_icmp(CTX_TYPE *ctx, __u32 l3, __u32 real_idx)
 {
 	struct service *service = TABLE_AT(services, real_service_idx(real_idx));
@@ -295,7 +355,10 @@ __noinline int redispatch_filter_icmp(CTX_TYPE *ctx, __u32 l3, __u32 real_idx)
 	flow_init(&req->flow, service->family, &nat->key.client, nat->key.client_port,
 		  real_service_idx(real_idx), clock_now());
 	hs = handshake_find(&req->flow);
-	/* Unlike a reset, it does not show that a server which has answered has no connection. */
+	/*
+	 * Unlike a reset, an ICMP error does not show that a server that has sent its SYN-ACK has lost the connection.
+	 * Such an error passes without changing the record.
+	 */
 	if (!hs || !handshake_server_bit(hs, real_idx) ||
 	    (hs->progress.state == HANDSHAKE_ANSWERED &&
 	     redispatch_is_current_server(req, real_idx)))

@@ -1,13 +1,24 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * redispatch_synproxy: the SYN proxy calls another server.
+ * redispatch_synproxy: moves a handshake of the SYN proxy to another real server.
  *
- * in:       a port whose SYN is due again (hooks/tc_syn_resend.h); a server's SYN-ACK
- * out:      a port at another server, which waits for the same client
+ * Behind the SYN proxy (synproxy/synproxy.h), the client has already completed its handshake with the director, and the
+ * director sends its own SYN to the server. If that server refuses or stays silent, no SYN from the client will arrive
+ * to trigger a move, as it does in redispatch.h. So the move happens when the proxy retransmits its SYN. The daemon
+ * runs the retransmission program (hooks/tc_syn_resend.h), which first calls redispatch_synproxy().
+ *
+ * The proxy keeps a connection's state in a local port (struct local_port), and a local port belongs to one server. A
+ * move therefore allocates a port for the new server, copies the proxy's state to it, and points the connection entry
+ * to the new server and port. The move is safe because the client's window stays closed until a server has responded,
+ * so no data has been sent.
+ *
+ * hooks/tc_synproxy.h calls redispatch_synproxy_filter_synack() for a server's SYN-ACK, so that only one server gets
+ * the connection.
+ *
+ * in:       a local port whose SYN is about to be retransmitted; a server's SYN-ACK
+ * out:      a local port for another server, in the state SYNPROXY_WAITING for the same client
  * maps:     movers; those of redispatch and lport_assign
  * verdicts: none
- *
- * The client's window is closed until a server has answered, so no data has left.
  */
 #ifndef SLUICE_REDISPATCH_SYNPROXY_H
 #define SLUICE_REDISPATCH_SYNPROXY_H
@@ -20,10 +31,17 @@ struct redispatch_scratch {
 	struct synproxy_auth auth;
 };
 
-/* 0 -> working memory of its own, as a packet may interrupt a program that Java runs. */
+/*
+ * Per-CPU working memory for a move. It is separate from the usual scratch memory, because the daemon runs this
+ * program, and a packet may interrupt it on the same CPU.
+ */
 PERCPU_MAP(movers, struct redispatch_scratch, 1);
 
-/* The server for a waiting client, whose flow is locked; 0: it stays. */
+/*
+ * Returns the server that should get a waiting client's next SYN, or 0 if the client stays with `real_idx`. If that
+ * server is paused or down, the client's persistence template is followed or replaced. The caller holds the flow's
+ * lock.
+ */
 __noinline int redispatch_synproxy_next_server(struct conn_request *req, struct handshake *hs,
 					       __u32 real_idx)
 {
@@ -47,7 +65,11 @@ __noinline int redispatch_synproxy_next_server(struct conn_request *req, struct 
 	return to_idx > 0 ? to_idx : 0;
 }
 
-/* Describes the port that the client needs at this server; 0: what the old port has prepared does not fit it. */
+/*
+ * Fills in scratch_area->fnat as a request for a local port at the server `to_idx`. Returns false if the old port's
+ * state cannot be used for that server: the server has no local ports, has another address family, or gets the client's
+ * address by another method.
+ */
 static __always_inline bool
 redispatch_synproxy_init_request(struct redispatch_scratch *scratch_area,
 				 struct local_port *old_lport, __u32 to_idx)
@@ -73,7 +95,10 @@ redispatch_synproxy_init_request(struct redispatch_scratch *scratch_area,
 	return true;
 }
 
-/* Makes the locked port of scratch_area->fnat wait as the old one does. */
+/*
+ * Copies the SYN proxy's waiting state from the old port to the newly allocated port in scratch_area->fnat. The new
+ * port is locked, and is published at the end. Returns 0 on failure.
+ */
 __noinline int redispatch_synproxy_copy_lport(struct redispatch_scratch *scratch_area,
 					      struct local_port *old_lport,
 					      struct synproxy_port *old_proxy)
@@ -112,7 +137,7 @@ __noinline int redispatch_synproxy_copy_lport(struct redispatch_scratch *scratch
 	return 1;
 }
 
-/* No packet has caused the move, so the trace gets one without bytes. */
+/* Writes a trace record for the move. No packet has caused the move, so the record has a length of 0 and no frame. */
 __noinline int redispatch_synproxy_trace(struct local_port *old_lport, __u32 to_idx)
 {
 	struct service *service = TABLE_AT(services, real_service_idx(to_idx));
@@ -137,7 +162,11 @@ __noinline int redispatch_synproxy_trace(struct local_port *old_lport, __u32 to_
 	return 0;
 }
 
-/* Moves the locked flow from the port at scratch_area->req.place to that of scratch_area->fnat; 0: it stays. */
+/*
+ * Moves a waiting connection to another server if its handshake has failed. The old port's slot, plus 1, is in
+ * scratch_area->req.lport_slot, and the new port is returned in scratch_area->fnat. The caller holds the flow's lock.
+ * Returns 1 if the connection has moved, and 0 if it stays.
+ */
 __noinline int redispatch_synproxy_move(struct redispatch_scratch *scratch_area,
 					struct local_port *old_lport)
 {
@@ -181,7 +210,10 @@ __noinline int redispatch_synproxy_move(struct redispatch_scratch *scratch_area,
 	return 1;
 }
 
-/* The place of the port whose SYN is to be sent: this one, or that at another server. */
+/*
+ * Takes the slot of a local port whose SYN is about to be retransmitted, and moves its connection if necessary. Returns
+ * the slot of the port for which the SYN must be sent: either the same one, or the new port at another server.
+ */
 __noinline int redispatch_synproxy(__u32 slot, __u32 family)
 {
 	struct local_port *old_lport = TABLE_AT(local_ports, slot);
@@ -209,7 +241,10 @@ __noinline int redispatch_synproxy(__u32 slot, __u32 family)
 	return slot;
 }
 
-/* A SYN-ACK to this port; 1: another server has the connection, or is to get it. */
+/*
+ * Returns 1 if a server's SYN-ACK to this local port must be dropped, because another server has the connection or is
+ * about to get it.
+ */
 __noinline int redispatch_synproxy_filter_synack(CTX_TYPE *ctx, struct local_port *lport)
 {
 	struct conn_request *req = conn_request_scratch();

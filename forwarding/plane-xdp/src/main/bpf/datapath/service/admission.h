@@ -1,28 +1,39 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * admission: blocked clients, and the limit of new connections per client.
+ * admission: checks a new connection against the block list and the per-client rate limit.
+ *
+ * An operator can block a network, for one service or for all. A service can also limit the new connections of each
+ * client (max_new_connections_per_client). conn_admit() (conn/open.h) makes both checks at both hooks, before it
+ * chooses a server. Packets of existing connections are not checked.
  *
  * in:       a flow that is about to be opened
  * out:      whether its client may open it
  * maps:     blocks (read), client_buckets
  * verdicts: none; the callers' are blocked and limited
  *
- * Each client has a token bucket, which is kept as the time at which it is full again (the generic cell rate
- * algorithm). A full bucket needs no entry. A new client replaces the fullest bucket of its set, so forged
- * addresses, which come once, replace each other: they neither limit anybody nor free a greedy client.
+ * The rate limit is a token bucket for each service and client. A bucket is stored as a single value, the time at which
+ * it will be full again (the generic cell rate algorithm). With a limit of 10 per second, each connection moves that
+ * time 100 ms ahead, and a connection is refused if the time would be more than a second away. A full bucket needs no
+ * entry.
  *
- * Nothing is locked: a lost update admits one more connection.
+ * The table is set-associative, and a new client replaces the fullest bucket of its set. Forged source addresses each
+ * appear only once, so in a flood they replace each other. They neither limit an innocent client nor evict the empty
+ * bucket of a greedy one. Nothing is locked: a lost update only admits one more connection.
  */
 #ifndef SLUICE_ADMISSION_H
 #define SLUICE_ADMISSION_H
 
 #include "../conn/insert.h"
 
-/* An entry is the client's tag << BUCKET_TIME_BITS | the time, in jiffies << BUCKET_FRACTION_BITS. */
+/*
+ * A bucket is one 64-bit word. Its lower BUCKET_TIME_BITS hold the time at which it is full, in jiffies with
+ * BUCKET_FRACTION_BITS fractional bits. The upper bits are a tag from the client's hash.
+ */
 #define BUCKET_FRACTION_BITS 16
 #define BUCKET_TIME_BITS 44
 #define BUCKET_TIME_MASK ((1ULL << BUCKET_TIME_BITS) - 1)
 
+/* Returns whether the flow's client is blocked, either for all services or for the flow's service. */
 __noinline int acl_is_on_block_list(struct flow *flow)
 {
 	struct access_key key = {};
@@ -48,7 +59,10 @@ static __always_inline bool acl_is_blocked(struct flow *flow)
 	return unlikely(config.features & FEATURE_BLOCK_LIST) && acl_is_on_block_list(flow);
 }
 
-/* Of the service and an IPv4 address or an IPv6 /64, with a secret. */
+/*
+ * Returns the hash that selects a client's bucket. It covers the service, the client's IPv4 address or IPv6 /64, and a
+ * secret seed.
+ */
 static __always_inline __u64 ratelimit_client_hash(const struct flow *flow)
 {
 	__u64 client = (__u32)flow->key;
@@ -58,7 +72,10 @@ static __always_inline __u64 ratelimit_client_hash(const struct flow *flow)
 	return hash_mix64(hash_mix64(client ^ config.seed) + flow->service_idx);
 }
 
-/* The time until a bucket is full. More than `max_debt` is a time in the past. */
+/*
+ * Returns the time until the bucket is full, in the bucket's fixed-point unit. The stored time wraps around, so a
+ * distance above `max_debt` means a time in the past, and the result is 0.
+ */
 static __always_inline __u64 ratelimit_debt(__u64 entry, __u64 now, __u64 max_debt)
 {
 	__u64 debt = (entry - now) & BUCKET_TIME_MASK;
@@ -66,7 +83,10 @@ static __always_inline __u64 ratelimit_debt(__u64 entry, __u64 now, __u64 max_de
 	return debt <= max_debt ? debt : 0;
 }
 
-/* Takes a token from the client's bucket, whose rate per second and burst are `limit`; 0: the bucket is empty. */
+/*
+ * Takes a token from the client's bucket. `limit` is both the rate per second and the burst size. Returns 1 if the
+ * connection is admitted, and 0 if the bucket is empty.
+ */
 __noinline int ratelimit_admit_client(struct flow *flow, __u32 limit)
 {
 	struct token_bucket_set *set;
@@ -88,7 +108,7 @@ __noinline int ratelimit_admit_client(struct flow *flow, __u32 limit)
 #pragma unroll
 	for (int i = 0; i < WAYS; i++) {
 		__u64 entry = READ_ONCE(set->way[i]);
-		/* Another processor may have written it with a newer clock. */
+		/* Allow for clock skew: another CPU may have written the bucket with a later clock value. */
 		__u64 entry_debt = ratelimit_debt(
 			entry, now, second + (MAX_CLOCK_SKEW << BUCKET_FRACTION_BITS));
 

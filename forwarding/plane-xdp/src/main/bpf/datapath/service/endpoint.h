@@ -1,14 +1,22 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * endpoint: what an address, port and protocol lead to: a service, or the first of NAT's servers.
+ * endpoint: looks up an endpoint (address, port and protocol) in the hash tables of services and of NAT servers.
+ *
+ * Two tables have the same structure. service_table maps a request's destination to its service. nat_table maps a
+ * reply's source to the NAT server that sent it. The fast and the slow path of both hooks use these lookups. The daemon
+ * writes the tables while the programs read them, without locks.
+ *
+ * A NAT server that belongs to several services has a separate index in `reals` for each. These indexes are its
+ * aliases. nat_table gives the first alias, and nat_next_alias() follows the linked list of the others.
  *
  * in:       an endpoint
- * out:      the number of a service or a real server; 0: none
+ * out:      the index of a service or of a real server; 0 if there is none
  * maps:     service_table, nat_table, services, reals, loads (read)
  * verdicts: none
  *
- * An endpoint lies in one of two buckets of four; Java prefers the first, so one cache line is nearly
- * always enough. ServiceIndex.java has the same hashes.
+ * A key is in one of two buckets, each of which has four ways. The daemon prefers the first bucket, so a lookup that
+ * succeeds nearly always reads only one cache line. ServiceIndex.java must compute the same hashes. An IPv6 key
+ * contains only a hash of the address, so endpoint_lookup6() also compares the full address.
  */
 #ifndef SLUICE_ENDPOINT_H
 #define SLUICE_ENDPOINT_H
@@ -19,13 +27,17 @@
 
 #define SERVICE_HASH 0x9e3779b97f4a7c15ULL
 
-/* With what arm64 needs, the stack has no room for it in its callers. */
+/*
+ * On arm64 (WEAK_ORDER), the lookup is not inlined. With the code that orders its reads, it would not fit into its
+ * callers' stack frames.
+ */
 #ifdef WEAK_ORDER
 #define BUCKET_LOOKUP_INLINING __noinline
 #else
 #define BUCKET_LOOKUP_INLINING static __always_inline
 #endif
 
+/* Returns the index that the bucket stores for this key, or 0. */
 BUCKET_LOOKUP_INLINING __u32 endpoint_bucket_lookup(struct service_bucket *bucket, __u64 key)
 {
 	if (!bucket)
@@ -37,7 +49,7 @@ BUCKET_LOOKUP_INLINING __u32 endpoint_bucket_lookup(struct service_bucket *bucke
 				ADDR_DEP(&bucket->way[i], READ_ONCE(bucket->way[i].key));
 			__u32 index = READ_ONCE(way->index);
 
-			/* Still the same: the number belongs to the key. */
+			/* The daemon may be reusing the way. If the key is still the same, the index belongs to it. */
 			if (READ_ONCE(ADDR_DEP(way, index)->key) == key)
 				return index;
 		}
@@ -52,7 +64,10 @@ static __always_inline __u64 endpoint_key4(__u32 address, __u16 port, __u32 prot
 
 #define SECOND_HASH 0xd6e8feb86659fd93ULL
 
-/* For addresses from the configuration: nobody outside can choose them, so there is no secret. */
+/*
+ * Hashes an IPv6 address to 32 bits. The keys in these tables come from the configuration, and an attacker cannot
+ * choose them, so the hash needs no secret.
+ */
 static __always_inline __u32 addr_hash(const struct address *a)
 {
 	return (load_u64(&a->word[0]) * SECOND_HASH + load_u64(&a->word[2]) * SERVICE_HASH) >> 32;
@@ -62,17 +77,20 @@ static __always_inline __u64 endpoint_key6(const struct address *address, __u16 
 					   __u32 protocol)
 {
 	protocol |= WAY_IPV6 >> 48;
-	OPTIMIZER_HIDE_VAR(protocol); /* else clang adds the bit when it needs a number of 64 */
+	OPTIMIZER_HIDE_VAR(protocol); /* otherwise clang sets the bit later, where that takes a 64-bit constant */
 	return endpoint_key4(addr_hash(address), port, protocol);
 }
 
-/* An IPv6 packet's destination, or its source. */
+/*
+ * The argument of an IPv6 or wildcard lookup: a request's destination, or a reply's source. The caller sets the fields
+ * up to is_server, and endpoint_lookup6() sets the rest.
+ */
 struct endpoint {
 	struct address address;
 	__u16 port;
 	__u8 protocol;
-	__u8 is_server; /* look for NAT's servers, else for services */
-	__u32 bucket_idx; /* of the bucket */
+	__u8 is_server; /* 1 to search nat_table for a server, 0 to search service_table */
+	__u32 bucket_idx; /* the bucket that endpoint_bucket_lookup6() searches for `key` */
 	__u64 key;
 };
 
@@ -87,6 +105,7 @@ static __always_inline bool addr_equal(const struct address *a, const struct add
 	       load_u64(&a->word[2]) == load_u64(&b->word[2]);
 }
 
+/* Returns whether the service or server at `index` has the endpoint's full address. */
 static __always_inline bool endpoint_matches(const struct endpoint *ep, __u32 index)
 {
 	if (ep->is_server) {
@@ -100,7 +119,7 @@ static __always_inline bool endpoint_matches(const struct endpoint *ep, __u32 in
 	}
 }
 
-/* The service or server of this endpoint in one bucket; 0: none. */
+/* Searches the bucket ep->bucket_idx for an IPv6 endpoint. Returns the index of the service or server, or 0. */
 __noinline int endpoint_bucket_lookup6(struct endpoint *ep)
 {
 	struct service_bucket *bucket;
@@ -129,7 +148,10 @@ __noinline int endpoint_bucket_lookup6(struct endpoint *ep)
 	return 0;
 }
 
-/* The number of a service, or of the first server of NAT, with this IPv6 address; 0: none. */
+/*
+ * Returns the index of the service, or of the NAT server's first alias, at this IPv6 endpoint. Returns 0 if there is
+ * none.
+ */
 __noinline int endpoint_lookup6(struct endpoint *ep)
 {
 	__u64 hash;
@@ -154,6 +176,7 @@ static __always_inline struct address *addr_from_in6(struct in6_addr *a)
 	return (struct address *)a;
 }
 
+/* Returns the index of the service with this key, or 0. */
 static __always_inline __u32 svc_lookup(__u64 key)
 {
 	__u64 hash = key * SERVICE_HASH;
@@ -163,8 +186,9 @@ static __always_inline __u32 svc_lookup(__u64 key)
 }
 
 /*
- * The service with this key, for callers that then look for an entry of it: should the way become another
- * service's just now, there is no entry.
+ * Like svc_lookup(), but for a bucket's first way it does not read the key a second time. Only for callers that next
+ * search for a connection entry of the service: if the daemon reassigns the way at this moment, they get a wrong index
+ * and simply find no entry.
  */
 static __always_inline __u32 svc_lookup_fast(__u64 key)
 {
@@ -175,13 +199,13 @@ static __always_inline __u32 svc_lookup_fast(__u64 key)
 		service_idx =
 			READ_ONCE(ADDR_DEP(bucket, READ_ONCE(bucket->way[0].key))->way[0].index);
 		if (!service_idx)
-			__builtin_unreachable(); /* no service has the number 0 */
+			__builtin_unreachable(); /* no service has the index 0 */
 		return service_idx;
 	}
 	return svc_lookup(key);
 }
 
-/* The first of the servers with this address and port; 0: none of NAT. */
+/* Returns the first alias of the NAT server with this key, or 0 if there is no such server. */
 static __always_inline __u32 nat_lookup_real(__u64 key)
 {
 	__u64 hash = key * SERVICE_HASH;
@@ -190,7 +214,10 @@ static __always_inline __u32 nat_lookup_real(__u64 key)
 	return real_idx ?: endpoint_bucket_lookup(TABLE_AT(nat_table, hash >> 32), key);
 }
 
-/* The first server with this one's address and port. ep: working memory. */
+/*
+ * Returns the first alias of this server, or 0 if nat_table does not list it under a single port. `ep` is working
+ * memory.
+ */
 static __always_inline __u32 nat_first_alias(struct real *real, __u8 protocol, struct endpoint *ep)
 {
 	struct service *service;
@@ -215,7 +242,7 @@ static __always_inline __u32 nat_first_alias(struct real *real, __u8 protocol, s
 	return nat_lookup_real(endpoint_key4(real->address.word[0], port, protocol));
 }
 
-/* The service that the server is one of. */
+/* Returns the index of the service that the server belongs to. */
 static __always_inline __u32 real_service_idx(__u32 real_idx)
 {
 	struct real *real = TABLE_AT(reals, real_idx);
@@ -223,7 +250,7 @@ static __always_inline __u32 real_service_idx(__u32 real_idx)
 	return real ? real->service_idx : 0;
 }
 
-/* The next of the servers with this one's address and port; 0: there is none. */
+/* Returns the server's next alias, or 0 at the end of the list. */
 static __always_inline __u32 nat_next_alias(__u32 real_idx)
 {
 	struct real_load *load = TABLE_AT(loads, real_idx);
@@ -232,8 +259,8 @@ static __always_inline __u32 nat_next_alias(__u32 real_idx)
 }
 
 /*
- * A server of NAT has a number in each service that it serves: goes through some of them, from the first
- * one, as nat_first_alias finds it. `real_idx` moves on.
+ * Iterates over at most `max_count` aliases, beginning with `real_idx`, which usually comes from nat_first_alias(). The
+ * loop advances `real_idx`. If it is not 0 after the last iteration, more aliases remain.
  */
 #define for_each_alias_up_to(real_idx, max_count)              \
 	for (int alias_ = 0; alias_ < (max_count) && real_idx; \
@@ -242,7 +269,10 @@ static __always_inline __u32 nat_next_alias(__u32 real_idx)
 #define MAX_INLINE_ALIASES 16
 #define for_each_alias(real_idx) for_each_alias_up_to (real_idx, MAX_INLINE_ALIASES)
 
-/* Together as many as there can be services; the verifier follows neither number in one loop. */
+/*
+ * The bounds of two nested loops over all aliases. Their product is MAX_SERVICES, which is more iterations than the
+ * verifier can follow in a single loop.
+ */
 #define ALIAS_BATCH_SIZE 64
 #define MAX_ALIAS_BATCHES 512
 

@@ -1,15 +1,21 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * flood: SYN floods: more connections begin than the embryonic table can hold.
+ * flood: detects a SYN flood, during which SYNs are forwarded without a connection entry.
  *
- * in:       a new flow to a service whose scheduler names the same server for it each time
- * out:      whether it needs an entry; that server
- * maps:     paces; services (hashed); those of schedule
+ * Each SYN normally creates an entry in the table of half-open connections (`embryos`). A flood begins more connections
+ * than that table can hold, and evicts the entries of real clients. A service with a deterministic scheduler does not
+ * need these entries: its hash gives the same server for the same client every time. So during a flood, the fast path
+ * (fast/fast_syn.h) forwards the SYNs of such a service statelessly.
+ *
+ * If a client completes its handshake, its ACK creates the entry with the same server (conn/open.h). An ACK may do that
+ * only within the half-open timeout after the service's last stateless SYN.
+ *
+ * in:       a new flow to a service with a deterministic scheduler
+ * out:      whether the SYN is forwarded without an entry; whether an ACK may open a connection
+ * maps:     paces; services (writes last_stateless_syn); those of schedule
  * verdicts: those of schedule
  *
- * During a flood a SYN is forwarded without an entry. If the client completes the handshake, its ACK
- * makes the entry, with the same server, as long as the connection could have been half open. Each
- * processor decides by the packets that it gets.
+ * Each CPU detects a flood on its own, from the SYNs that it receives.
  */
 #ifndef SLUICE_FLOOD_H
 #define SLUICE_FLOOD_H
@@ -17,19 +23,26 @@
 #include "schedule.h"
 #include "../conn/states.h"
 
-/* An eighth of a second, and how many flows may begin in it: 100,000 a second. */
+/*
+ * The measuring period is an eighth of a second. More than FLOOD_THRESHOLD new flows in one period, or 100,000 a second
+ * on one CPU, are a flood.
+ */
 #define FLOOD_PERIOD (config.half_second / 4 ?: 1)
 #define FLOOD_THRESHOLD 12500
 
+/* One CPU's rate of new flows. Only flood_count_syn() writes it. */
 struct flood_meter {
-	__u32 period_start; /* jiffies */
-	__u32 count; /* since then */
-	__u64 was_flood; /* the period before was one */
+	__u32 period_start; /* start of the current period, in jiffies */
+	__u32 count; /* new flows in the current period */
+	__u64 was_flood; /* 1 if the previous period exceeded the threshold */
 };
 
 PERCPU_MAP(paces, struct flood_meter, 1);
 
-/* Counts a new flow. Is there a flood? It ends with the first period that has fewer. */
+/*
+ * Counts a new flow, and returns whether this CPU sees a flood. A flood ends after the first period that stays within
+ * the threshold.
+ */
 static __always_inline bool flood_count_syn(__u32 now)
 {
 	__u32 zero = 0, age;
@@ -53,7 +66,10 @@ static __always_inline bool sched_is_deterministic(struct service *service)
 	       POLICY_DETERMINISTIC;
 }
 
-/* From now on the client's ACK may open the connection. */
+/*
+ * Notes that the service has forwarded a SYN without an entry, so that a client's ACK may open the connection. The
+ * field is written at most once per jiffy, because all CPUs share its cache line.
+ */
 static __always_inline void flood_mark_stateless(struct service *service, __u32 now)
 {
 	now = now ?: 1;
@@ -61,12 +77,12 @@ static __always_inline void flood_mark_stateless(struct service *service, __u32 
 		WRITE_ONCE(service->last_stateless_syn, now);
 }
 
-/* May the client's SYN have been forwarded without an entry? */
+/* Returns whether the service has forwarded a SYN without an entry within the half-open timeout. */
 static __always_inline bool flood_was_stateless(struct service *service, __u32 now)
 {
 	__u32 last = READ_ONCE(service->last_stateless_syn);
 
-	/* It may be written while we are here, by a processor with a newer clock. */
+	/* Another CPU may just have written a time that is later than `now`, so allow half a second of skew. */
 	return last &&
 	       now - last + config.half_second <= config.timeout[ST_SYN_RECV] + config.half_second;
 }

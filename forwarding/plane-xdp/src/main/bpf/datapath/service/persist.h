@@ -1,17 +1,27 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * persist: persistence: sends a client's new connections to the same server.
+ * persist: implements persistence (sticky sessions), which sends all new connections of a client to the same real
+ * server.
  *
- * in:       the opening of a connection, whose key is locked
- * out:      a real's number
+ * As in IPVS, the client's server is stored in a template (docs/development/ipvs.md#persistence). A template is an
+ * entry of the main connection table whose key has the client's masked address and port 0. With the mask 255.255.255.0,
+ * for example, all clients of a /24 share one template. With SIP persistence (sip.h), the key's address and port are
+ * instead derived from the client and a hash of the Call-ID.
+ *
+ * conn_open() (conn/open.h) calls persist_find_template() for each new connection of a persistent service, at both
+ * hooks. If there is no valid template, it runs the scheduler and stores the choice with persist_finish_template(). The
+ * template stays locked in between, so that two simultaneous connections of a client cannot get different servers.
+ *
+ * This file also defines struct conn_request, the working state of all connection stages.
+ *
+ * in:       a connection that is being opened, whose flow is locked
+ * out:      a real server's index
  * maps:     services, reals (read), conns (read, write), locks; those of schedule
  * verdicts: those of schedule; contended
  *
- * A template is an entry of the main table with the masked client and port 0
- * (docs/development/ipvs.md#persistence). It holds while its server is there, also when that is
- * overloaded or has weight 0, and not when it is lost. Where clients are distinguished by calls (sip.h)
- * the key has a hash of client and call in their places. Java's sweep prolongs one that has
- * connections; two seconds of grace let it come by.
+ * A template stays valid if its server is overloaded or has weight 0, but not if the server is removed, down or
+ * drained. The daemon's sweep extends a template while the client has connections. A grace period of two seconds after
+ * the timeout gives the sweep time to do that.
  */
 #ifndef SLUICE_PERSIST_H
 #define SLUICE_PERSIST_H
@@ -20,45 +30,55 @@
 #include "schedule.h"
 #include "sip.h"
 
-/* The search for another server: handshake.h */
+/* The state of redispatch's search for another server. Only redispatch/handshake.h uses it. */
 struct redispatch_search {
-	__u64 best_score; /* of the best so far */
+	__u64 best_score; /* score of best_idx, the best server so far */
 	__u32 best_idx;
-	__u32 base; /* as in the ring */
+	__u32 base; /* base, count and policy are copied from the service's struct sched_ring */
 	__u32 count;
 	__u32 policy;
+	/* The next position in the ring, and the number of positions that are left to examine. */
 	__u32 cursor;
 	__u32 remaining;
 };
 
+/*
+ * What the connection stages know about the current packet. It is kept in per-CPU scratch memory, because the BPF stack
+ * is too small. conn_request_init() fills it in for a request, and nat_reply_init() for a reply.
+ */
 struct conn_request {
 	struct flow flow;
-	struct flow template; /* of a persistent service */
-	__u64 destination; /* folded; above it, of IPv6, a hash */
+	struct flow template; /* the key of the client's persistence template */
+	__u64 destination; /* the VIP for the schedulers: folded to 32 bits, and for IPv6 a hash in the upper half */
 	__u8 event;
 	__u8 protocol;
 	__u8 side;
-	__u8 rescheduled; /* its server was removed, and another one shall have it */
-	__u32 template_lock; /* the template's lock: its number + 1; 0: none */
-	__u8 from_icmp; /* by an ICMP error; the packet itself went by another director */
-	__u8 lookup_skipped; /* nobody looked yet whether it has an entry */
-	__u8 is_syn_ack; /* of a SYN: it has an ACK, too */
-	__u8 server_lost; /* its server is lost, and it ends there */
-	__u64 call_id_hash;  /* a hash of its Call-ID; 0: it has none, or is not asked for one */
-	__u64 should_promote;  /* established now: for conn_promote(), which the stack has no room for everywhere */
-	/* For redispatch.h and redispatch_reply.h: */
-	__u32 syn_seq; /* the SYN's sequence number */
-	__u32 meta;  /* of the flow's entry */
-	__u32 previous_idx;  /* the server that the handshake has left; 0: none */
-	__u32 lport_slot; /* of the local port that an answer goes to, plus 1; 0: none */
-	__u16 l4;    /* as in struct parsed_headers */
+	__u8 rescheduled; /* set if the flow's server is gone, and any of its packets may reopen it at another server */
+	__u32 template_lock; /* index of the template's lock plus 1 while that is held; otherwise 0 */
+	__u8 from_icmp; /* set if an ICMP error opens the connection, whose packets went through another director */
+	__u8 lookup_skipped; /* set if conn_open() is called without a prior search for the flow's entry */
+	__u8 is_syn_ack; /* set if the packet is a SYN with the ACK flag */
+	__u8 server_lost; /* set by conn_leaves_lost_server() if the connection ends at its lost server */
+	__u64 call_id_hash;  /* hash of the SIP Call-ID; 0 if there is none, or the service does not use it */
+	/*
+	 * Set if the packet completes a handshake. A function higher up then calls conn_promote(), because the BPF
+	 * stack is too small to call it from everywhere.
+	 */
+	__u64 should_promote;
+	/* The next fields belong to redispatch.h and redispatch_reply.h. */
+	__u32 syn_seq; /* the SYN's sequence number, in host order */
+	__u32 meta;  /* the meta word (server and state) of the flow's entry */
+	__u32 previous_idx;  /* the server that a rescheduled handshake has left; 0 if there is none */
+	/* slot of the local port that a server's response is addressed to, plus 1; 0 if there is none */
+	__u32 lport_slot;
+	__u16 l4;    /* offset of the TCP header in the frame, in bytes */
 	__u8 has_data;
 	__u8 reply_state;
-	__u8 retry_now; /* another server may be tried without waiting for the client */
+	__u8 retry_now; /* set if another server may be tried without waiting for the client's retransmission */
 	struct redispatch_search search;
-	/* For connection_log.h: */
-	__u32 opened; /* the packet has made an entry, or begins again on an old one */
-	__u32 repeated_idx;  /* the server of the handshake that it repeats; 0: none */
+	/* The next fields belong to connection_log.h. */
+	__u32 opened; /* set if the packet has created an entry, or begins a new connection on an old entry */
+	__u32 repeated_idx;  /* if the packet is a retransmitted SYN, the server of its handshake; otherwise 0 */
 };
 
 _Static_assert(sizeof(((struct conn_request *)0)->template_lock) * 8 > LOCK_BITS, "many processors have many locks");
@@ -69,8 +89,9 @@ static __always_inline struct conn_request *conn_request_scratch(void)
 }
 
 /*
- * FTP's data connections must follow the login, also in a drain. Java ends the templates of clients that have no
- * connection there (FtpSessions.java).
+ * Returns whether the server is a drained FTP server that still has active connections. Its templates stay valid,
+ * because FTP data connections must reach the server of their control connection even during a drain. The daemon
+ * deletes the templates of clients that have no connection to that server (FtpSessions.java).
  */
 __noinline int persist_keeps_ftp_sessions(__u32 real_idx)
 {
@@ -83,7 +104,11 @@ __noinline int persist_keeps_ftp_sessions(__u32 real_idx)
 		       (REAL_LOST | REAL_DRAINED);
 }
 
-/* One that the sweep prolonged by a minute may have been seen in the future: its age is negative. */
+/*
+ * Returns whether a template for the server `real_idx` may still be used. `age` is the time since its last use, in
+ * jiffies. The age can be negative, because the sweep extends a template by moving its timestamp up to a minute into
+ * the future.
+ */
 static __always_inline bool persist_template_is_valid(__u32 real_idx, struct service *service,
 						      __u32 age)
 {
@@ -97,9 +122,12 @@ static __always_inline bool persist_template_is_valid(__u32 real_idx, struct ser
 }
 
 /*
- * Does what has an entry leave a server that is there and does not serve? An established connection
- * stays unless the service says otherwise: the server may live on for those that it has. What opens
- * one, and what knows no end, has nothing to lose.
+ * Returns whether a packet's connection must leave a lost server, which is still configured but is down or drained.
+ * Also stores the result in req->server_lost.
+ *
+ * An established connection stays unless the service is configured otherwise, or a drain's deadline has passed, because
+ * the server may still serve its existing connections. A SYN, an SCTP INIT and a UDP flow have nothing to lose and
+ * leave, unless the service has SERVICE_LOST_DROP.
  */
 static __always_inline bool conn_leaves_lost_server(struct conn_request *req, struct real *real)
 {
@@ -119,7 +147,7 @@ static __always_inline bool conn_leaves_lost_server(struct conn_request *req, st
 	return req->server_lost;
 }
 
-/* The bits of an IPv6 address that persistence looks at. */
+/* Clears all but the first `bits` bits of an IPv6 address. */
 static __always_inline void addr_mask_prefix(struct address *a, __u32 bits)
 {
 #pragma unroll
@@ -133,6 +161,7 @@ static __always_inline void addr_mask_prefix(struct address *a, __u32 bits)
 	}
 }
 
+/* Builds the key of the client's template in req->template. */
 static __always_inline void persist_template_init(struct conn_request *req, struct service *service)
 {
 	struct flow *template = &req->template, *flow = &req->flow;
@@ -154,6 +183,7 @@ static __always_inline void persist_template_init(struct conn_request *req, stru
 		  flow->now);
 }
 
+/* Returns the flow's service if it is persistent and not removed, and otherwise NULL. */
 static __always_inline struct service *persist_service(struct conn_request *req)
 {
 	struct service *service = TABLE_AT(services, req->flow.service_idx);
@@ -163,7 +193,10 @@ static __always_inline struct service *persist_service(struct conn_request *req)
 	return ADDR_DEP(service, READ_ONCE(service->persistence));
 }
 
-/* The caller holds the lock of the connection; that of the template may be the same one. */
+/*
+ * Returns whether the template has a different lock than the connection. The caller already holds the connection's
+ * lock, and both keys may hash to the same one.
+ */
 static __always_inline bool persist_needs_separate_lock(struct flow *template,
 							struct conn_request *req)
 {
@@ -183,7 +216,11 @@ static __always_inline void persist_unlock(struct conn_request *req)
 	req->template_lock = 0;
 }
 
-/* The template's server; -verdict; 0: there is none, and persist_finish_template must be called. */
+/*
+ * Returns the server of the client's valid template and refreshes the template, or returns a negated verdict. Returns 0
+ * if there is no valid template. The template's lock is then still held, and the caller must call
+ * persist_finish_template().
+ */
 __noinline int persist_find_template(struct conn_request *req)
 {
 	struct service *service;
@@ -221,10 +258,13 @@ __noinline int persist_find_template(struct conn_request *req)
 	return 0;
 }
 
-/* Remembers what was scheduled, or -verdict, and lets go of the template. */
+/*
+ * Creates the client's template for the server that the scheduler has chosen, and releases the template's lock. If
+ * `real_idx` is 0 or a negated verdict, only releases the lock.
+ */
 static __always_inline void persist_finish_template(struct conn_request *req, int real_idx)
 {
-	/* persist_find_template made it. */
+	/* persist_find_template() has built the key in req->template. */
 	if (real_idx > 0 && persist_service(req)) {
 		conn_insert(&req->template, real_idx, ST_TEMPLATE);
 		if (req->call_id_hash)
@@ -233,7 +273,7 @@ static __always_inline void persist_finish_template(struct conn_request *req, in
 	persist_unlock(req);
 }
 
-/* A connection of the client lived: from now on its template is shown as assured. */
+/* Marks the client's template as assured, because one of the client's connections has completed its handshake. */
 static __always_inline void persist_assure_template(struct conn_request *req)
 {
 	struct service *service = persist_service(req);

@@ -1,14 +1,20 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * schedule: chooses the real server of a new connection.
+ * schedule: chooses the real server for a new connection, by running the service's scheduler.
  *
- * in:       the flow, the destination's folded address
- * out:      a real's number
- * maps:     services (moves sched_ring.cursor), pool, reals, loads (read)
+ * conn_open() (conn/open.h) calls sched_select_real() at both hooks, unless persistence has already determined the
+ * server. This file dispatches to the algorithms in schedulers/, such as round robin, least connections and the hashes.
+ * It also has two checks that conn_open() makes before scheduling: the service's access list, and IPVS's drop_packet
+ * defense.
+ *
+ * in:       the flow, and the destination address folded to 32 bits
+ * out:      a real server's index
+ * maps:     services (advances sched_ring.cursor), pool, reals, loads (read)
  * verdicts: no_service (the service was removed), no_server, contended, denied, defended
  *
- * Java writes the candidates into one of the service's two rings, and switches `active_ring` to the other
- * one when servers change. schedulers/ has the algorithms.
+ * The candidate servers are a range of the table `pool`, which a ring (struct sched_ring) describes. Each service has
+ * two rings. When its servers change, the daemon fills the inactive ring and then switches `active_ring`, so the
+ * programs need no lock.
  */
 #ifndef SLUICE_SCHEDULE_H
 #define SLUICE_SCHEDULE_H
@@ -21,7 +27,10 @@
 #include "../../schedulers/twos.h"
 #include "../conn/table.h"
 
-/* May this client open a connection? The longest of the service's prefixes that fits decides. */
+/*
+ * Returns whether the service's access list allows this client to open a connection. The longest matching prefix
+ * decides. If no prefix matches, SERVICE_DEFAULT_ALLOW decides.
+ */
 __noinline int acl_allows(struct service *service, struct flow *flow)
 {
 	struct access_key key = {};
@@ -40,7 +49,10 @@ __noinline int acl_allows(struct service *service, struct flow *flow)
 	return allowed ? *allowed : !!(service->flags & SERVICE_DEFAULT_ALLOW);
 }
 
-/* The defence drop_packet: every drop_rate-th new connection, beginning with the first. */
+/*
+ * Implements IPVS's drop_packet defense: returns 1 for one in every `rate` new connections, beginning with the first.
+ * Under load, each CPU counts on its own instead of writing the shared counter.
+ */
 __noinline int defense_should_drop(__u32 rate)
 {
 	struct percpu_slot *pcpu = percpu_acquire_cursor(PERCPU_SLOT_DROP_PACKET, 0);
@@ -55,7 +67,10 @@ __noinline int defense_should_drop(__u32 rate)
 	return 1;
 }
 
-/* Fills in the ring and the client; 0: there is no server. */
+/*
+ * Copies the service's active ring, the client and the destination into `sched`. Returns the number of candidates,
+ * which is 0 if the service has no usable server.
+ */
 static __always_inline bool sched_request_init(struct sched_request *sched, struct service *service,
 					       struct flow *flow, __u64 destination)
 {
@@ -72,7 +87,7 @@ static __always_inline bool sched_request_init(struct sched_request *sched, stru
 	return sched->count;
 }
 
-/* A real's number, or -verdict. */
+/* Runs the algorithm for the ring's policy. Returns a real server's index, or a negated verdict. */
 static __always_inline int sched_dispatch(struct sched_ring *ring, struct sched_request *sched)
 {
 	switch (sched->policy & POLICY_MASK) {
@@ -105,6 +120,7 @@ static __always_inline int sched_dispatch(struct sched_ring *ring, struct sched_
 	}
 }
 
+/* Returns the index of the real server for a new flow, or a negated verdict. */
 static __always_inline int sched_select_real(struct flow *flow, __u64 destination)
 {
 	__u32 service_idx = flow->service_idx;
@@ -130,7 +146,10 @@ static __always_inline int sched_select_real(struct flow *flow, __u64 destinatio
 		return result;
 	real_idx = result;
 	real = TABLE_AT(reals, real_idx);
-	/* A ring that Java exchanged twice while we read it may name a stranger: the client retries. */
+	/*
+	 * If the daemon has switched the rings twice during the read, the result may be another service's server. The
+	 * packet is then dropped, and the client retransmits it.
+	 */
 	if (!real || real->service_idx != service_idx)
 		return -VERDICT_CONTENDED;
 	return real_idx;

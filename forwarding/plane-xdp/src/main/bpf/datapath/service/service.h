@@ -1,14 +1,23 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * service: the virtual service at the packet's destination.
+ * service: finds the virtual service that a packet is addressed to.
  *
- * in:       destination address and port, protocol
- * out:      service
+ * This is the stage after parsing on the slow path of both hooks (packet/pipeline.h). svc_match4() and svc_match6() set
+ * pkt->service_idx and return VERDICT_CONTINUE, or return VERDICT_NO_SERVICE. They also set pkt->keep_port if NAT must
+ * leave the destination port unchanged.
+ *
+ * in:       the destination address and port, and the protocol
+ * out:      service_idx, keep_port
  * maps:     service_table, nat_table, rules, services, reals, loads (read)
  * verdicts: no_service
  *
- * Order, as in IPVS: firewall mark, exact, FTP, all ports. endpoint.h has the look-ups, wildcard.h all
- * but the exact match.
+ * Several services may match a packet. As in IPVS, the first match in this order wins:
+ * 1. A firewall mark service, by its match rules.
+ * 2. The service with exactly this address, port and protocol.
+ * 3. An FTP service at this address, if the port may be one of its data ports.
+ * 4. An all-ports service (port 0) at this address.
+ *
+ * endpoint.h has the hash table lookup for the exact match, and wildcard.h has the other three kinds.
  */
 #ifndef SLUICE_SERVICE_H
 #define SLUICE_SERVICE_H

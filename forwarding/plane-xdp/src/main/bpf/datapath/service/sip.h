@@ -1,15 +1,21 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * sip: which call does a datagram belong to? (--pe sip; RFC 3261, 7.3.1 and 20.8)
+ * sip: extracts the Call-ID from a SIP message over UDP, for persistence by call (IPVS's --pe sip).
  *
- * in:       the hook's context; where the SIP message begins
- * out:      a hash of its Call-ID
+ * A SIP proxy sends many calls from one address, so persistence by client address would put them all on one server. A
+ * service with SERVICE_SIP therefore groups datagrams by their Call-ID header (RFC 3261, 7.3.1 and 20.8). The slow path
+ * of both hooks calls sip_read_call_id() for a datagram that opens a new flow (conn/connection.h), and persist.h makes
+ * the hash part of the persistence template's key.
+ *
+ * in:       the hook's context, and the offset of the SIP message in the frame
+ * out:      a hash of the message's Call-ID
  * maps:     services, calls (write)
  * verdicts: none
  *
- * The first header named Call-ID, or i, counts, in the first MAX_SIP_BYTES of the message. The message is
- * copied first, as a hook's packet may lie in pieces; the copy is then walked a stretch at a time by a
- * global function, which the verifier reads once.
+ * The parser uses the first header named "Call-ID", or "i" in the compact form, within the first MAX_SIP_BYTES of the
+ * message. The message is copied to a per-CPU buffer first, because the packet may not be contiguous in memory. A state
+ * machine then reads the copy byte by byte. It runs in batches, in a global function that the verifier checks only
+ * once.
  */
 #ifndef SLUICE_SIP_H
 #define SLUICE_SIP_H
@@ -17,18 +23,26 @@
 #include "../../include/maps.h"
 
 #define MAX_SIP_BYTES 1536
-#define SIP_BUFFER_SIZE 2048 /* the verifier knows powers of two */
+#define SIP_BUFFER_SIZE 2048 /* a power of two, so that masking an offset satisfies the verifier */
 #define SIP_SCAN_BATCH 16
 
-/* The walk's position in a line; up to CALL_ID_NAME_LEN: so many letters of the name have matched. */
+/*
+ * The parser's states. A state below CALL_ID_NAME_LEN is the number of letters of "call-id" that have matched at the
+ * start of the current line. LINE_ID reads the value, and LINE_OTHER skips the rest of a line. The final states are
+ * LINE_DONE, for a valid Call-ID, and LINE_NONE, for an empty or invalid one.
+ */
 #define CALL_ID_NAME_LEN 7
-#define LINE_COLON 8 /* behind the name */
-#define LINE_VALUE 9 /* behind the colon */
+#define LINE_COLON 8 /* the name has matched, and a colon must follow */
+#define LINE_VALUE 9 /* after the colon, skipping blanks before the value */
 #define LINE_ID 10
 #define LINE_OTHER 11
 #define LINE_DONE 12
 #define LINE_NONE 13
 
+/*
+ * The parser's working memory. `text` holds a copy of `bytes` bytes of the message, `offset` is the next byte to read,
+ * and `state` is the parser's state. `hash` and `call_id` accumulate the Call-ID.
+ */
 struct sip_message {
 	__u32 bytes;
 	__u32 offset;
@@ -40,7 +54,7 @@ struct sip_message {
 	__u8 text[SIP_BUFFER_SIZE];
 };
 
-/* 0 -> working memory; a processor has one packet at a time. */
+/* One buffer per CPU is enough, because a CPU processes one packet at a time. */
 PERCPU_MAP(sips, struct sip_message, 1);
 
 const __u8 call_name[8] = "call-id";
@@ -91,7 +105,9 @@ static __always_inline __u32 sip_next_state(struct sip_message *msg, __u32 state
 	return sip_scan_call_id(msg, ch);
 }
 
-/* Walks a stretch; 0: there is nothing more to find. */
+/*
+ * Runs the parser over the next SIP_SCAN_BATCH bytes. Returns 0 if the parser has finished, or the message has ended.
+ */
 __noinline int sip_scan_batch(struct sip_message *msg)
 {
 	if (!msg)
@@ -100,7 +116,7 @@ __noinline int sip_scan_batch(struct sip_message *msg)
 	for (int i = 0; i < SIP_SCAN_BATCH; i++) {
 		__u32 offset = msg->offset;
 
-		OPTIMIZER_HIDE_VAR(offset); /* else clang makes a pointer of it before it is compared */
+		OPTIMIZER_HIDE_VAR(offset); /* otherwise clang computes the pointer before the bounds check */
 		if (offset >= msg->bytes || offset >= MAX_SIP_BYTES || msg->state >= LINE_DONE)
 			return 0;
 		msg->state = sip_next_state(msg, msg->state, msg->text[offset]);
@@ -109,11 +125,11 @@ __noinline int sip_scan_batch(struct sip_message *msg)
 	return 1;
 }
 
-/* A hash of the message's Call-ID, never 0; 0: there is none. */
+/* Parses the copied message. Returns a nonzero hash of its Call-ID, or 0 if it has no valid Call-ID. */
 static __always_inline __u64 sip_hash_call_id(struct sip_message *msg)
 {
 	msg->offset = 0;
-	msg->state = LINE_OTHER; /* the first line is the request's or the answer's */
+	msg->state = LINE_OTHER; /* skip the request line or status line */
 	msg->call_id.bytes = 0;
 	msg->hash = config.seed;
 	for (int i = 0; i < MAX_SIP_BYTES / SIP_SCAN_BATCH; i++)
@@ -122,7 +138,10 @@ static __always_inline __u64 sip_hash_call_id(struct sip_message *msg)
 	return msg->state == LINE_DONE ? hash_mix64(msg->hash) | 1 : 0;
 }
 
-/* A hash of the Call-ID in the packet's message, which begins there; 0: its service does not ask for one. */
+/*
+ * Returns a hash of the Call-ID of the SIP message at `offset` in the frame. Returns 0 if the message has none, or if
+ * the service does not use SIP persistence.
+ */
 __noinline __u64 sip_read_call_id(CTX_TYPE *ctx, __u32 service_idx, __u32 offset)
 {
 	struct service *service = TABLE_AT(services, service_idx);
@@ -134,7 +153,7 @@ __noinline __u64 sip_read_call_id(CTX_TYPE *ctx, __u32 service_idx, __u32 offset
 	return sip_hash_call_id(msg);
 }
 
-/* Remembers the client of a call, for lists of templates. */
+/* Adds the client's address to the Call-ID that was just parsed, for sip_store_call_id(). */
 static __always_inline void sip_set_client(const struct address *client)
 {
 	struct sip_message *msg = sip_scratch();
@@ -143,6 +162,10 @@ static __always_inline void sip_set_client(const struct address *client)
 		msg->call_id.client = *client;
 }
 
+/*
+ * Stores the Call-ID and the client under the key of a new template. The key contains only a hash, so the daemon needs
+ * this entry to list templates.
+ */
 static __always_inline void sip_store_call_id(__u64 template)
 {
 	struct sip_message *msg = sip_scratch();

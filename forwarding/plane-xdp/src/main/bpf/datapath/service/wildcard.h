@@ -1,14 +1,24 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * wildcard: services of more than one address, port or protocol
+ * wildcard: matches packets to services that cover more than one address, port or protocol
  * (docs/development/ipvs.md#which-service-takes-a-packet).
  *
- * in:       the packet's addresses, ports, protocol, device
- * out:      a service's number, or 0; keep_port; for a reply the first of NAT's servers, or 0
+ * There are three kinds of such services:
+ * - A firewall mark service. Netfilter has not marked the packet yet when it reaches XDP or tc, so match rules from the
+ *   configuration take the place of the mark.
+ * - An FTP service. It is configured on port 21, and also takes the data connections to port 20 and to unprivileged
+ *   ports.
+ * - An all-ports service, which is configured with port 0.
+ *
+ * service.h calls this file for requests on the slow path of both hooks. For replies, nat/nat_reply.h calls
+ * nat_first_real_of_kind() to find the NAT servers of these services.
+ *
+ * in:       the packet's addresses, ports, protocol and receiving device
+ * out:      a service's index or 0, and keep_port; for a reply, the index of a NAT server or 0
  * maps:     rules, services, service_table, nat_table (read)
  * verdicts: none
  *
- * Costs nothing while the plane has no such service: config.features.
+ * Each kind has a bit in config.features, and costs no lookup while no such service is configured.
  */
 #ifndef SLUICE_WILDCARD_H
 #define SLUICE_WILDCARD_H
@@ -19,11 +29,14 @@
 #define FTP_DATA_PORT 20
 #define PRIVILEGED_PORTS 1024
 
-/* The values that match rules compare. Addresses in network order, ports in host order. */
+/*
+ * The fields of a packet that match rules compare. Addresses are in network order, and ports in host order. `family` is
+ * 4 or 6.
+ */
 struct mark_rule_input {
 	__u32 source[4];
 	__u32 destination[4];
-	__u32 ifindex; /* 0: not known */
+	__u32 ifindex; /* the receiving device; 0 if it is unknown, which matches every rule */
 	__u16 source_port;
 	__u16 destination_port;
 	__u8 protocol;
@@ -53,7 +66,7 @@ static __always_inline bool mark_rule_matches(struct mark_rule *rule, struct mar
 					  rule->destination_mask);
 }
 
-/* The service of the first rule that matches; 0: none. */
+/* Returns the service index of the first rule that matches, or 0 if no rule matches. */
 __noinline int mark_rule_first_match(struct mark_rule_input *input)
 {
 	__u32 count = config.rule_count;
@@ -81,7 +94,10 @@ static __always_inline struct mark_rule_input *mark_rule_input_scratch(void)
 	return SCRATCH(SCRATCH_RULE_INPUT, struct mark_rule_input);
 }
 
-/* The service by the match rules, unless it was removed. */
+/*
+ * Returns the index of the firewall mark service that the rules select. Returns 0 if no rule matches, or if that
+ * service has been removed.
+ */
 __noinline int svc_lookup_by_rules(struct mark_rule_input *input)
 {
 	__u32 service_idx = input ? mark_rule_first_match(input) : 0;
@@ -90,6 +106,9 @@ __noinline int svc_lookup_by_rules(struct mark_rule_input *input)
 	return service_idx && service && !(service->flags & SERVICE_REMOVED) ? service_idx : 0;
 }
 
+/*
+ * Returns the index of the packet's firewall mark service, or 0. A persistent one keeps the packet's destination port.
+ */
 static __always_inline __u32 svc_match_mark(struct packet *pkt)
 {
 	struct mark_rule_input *input = mark_rule_input_scratch();
@@ -129,8 +148,8 @@ static __always_inline bool svc_is_ftp_data_port(__u8 protocol, __u16 destinatio
 }
 
 /*
- * The service or server at the endpoint's address with another port; port 0: all ports. The endpoint is not
- * changed.
+ * Looks up the endpoint's address and protocol with a different port, where port 0 stands for all ports. Returns the
+ * index of the service or server, or 0. The endpoint's own port is preserved.
  */
 static __always_inline __u32 endpoint_lookup_port(struct endpoint *ep, __u32 family, __u16 port)
 {
@@ -149,8 +168,8 @@ static __always_inline __u32 endpoint_lookup_port(struct endpoint *ep, __u32 fam
 }
 
 /*
- * FTP's data connections belong to the service of port 21; next, services of all ports. Both need
- * persistence.
+ * Returns the index of the FTP or all-ports service at the endpoint's address, or 0. A possible FTP data connection
+ * belongs to the service on port 21, which is tried first. Both kinds of service match only if they are persistent.
  */
 __noinline int svc_lookup_wildcard(struct endpoint *ep, __u32 family)
 {
@@ -182,18 +201,22 @@ static __always_inline __u32 svc_match_wildcard4(struct packet *pkt)
 }
 
 /*
- * The kinds of services that a server may belong to. A client port may have an entry in several of them, so a reply
- * tries those first that know which port of the server the client has used.
+ * The kinds of service that a NAT server may belong to, in the order in which a reply tries them. One client port may
+ * have an entry in several kinds. So the kinds that know which server port the client has used come first.
  */
 enum server_kind {
-	SERVERS_EXACT, /* of its address and port */
-	SERVERS_MARKS, /* of firewall marks */
-	SERVERS_PORTS, /* of all its ports */
-	SERVERS_FTP,   /* of FTP's data */
+	SERVERS_EXACT, /* services with a single address and port */
+	SERVERS_MARKS, /* firewall mark services */
+	SERVERS_PORTS, /* all-ports services */
+	SERVERS_FTP,   /* FTP services, for their data connections */
 	SERVERS_KINDS,
 };
 
-/* The first NAT server of this kind at the endpoint, as Java enters them; 0: none. */
+/*
+ * Returns the first index in `reals` of the NAT server at the endpoint that belongs to a service of this kind, or 0.
+ * The daemon enters servers into nat_table with port 0 for all-ports services, with port 21 for FTP, and with port 0
+ * and protocol 0 for firewall marks.
+ */
 __noinline int nat_first_real_of_kind(struct endpoint *ep, __u32 family, __u32 kind)
 {
 	__u8 protocol;

@@ -1,17 +1,33 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * migrate: enters connections that another plane has: the one before this, or another director's.
+ * migrate: imports connections from another data plane into this plane's connection tables.
  *
- * in:       connections, which Java read there (ConnectionWriter.java)
- * out:      entries as if they had been opened here; how many found no room
+ * Connections are imported in two situations. After an upgrade or a resize, a new plane takes over the connections of
+ * the plane that it replaces. With connection sync, a director receives the connections of its peers, so that they
+ * survive a failover. An imported connection is called a copy here.
+ *
+ * No network packet runs this code. The daemon (ConnectionWriter.java) runs the program sluice_inherit through
+ * BPF_PROG_TEST_RUN, with an array of struct migrated_conn as the packet's data. The import thus uses the same locks
+ * and counters as the packets that are being forwarded at the same time. migrate_port.h imports connections that have a
+ * local port.
+ *
+ * in:       a batch of copies
+ * out:      connection entries, as if they had been opened here; the number of copies that did not fit
  * maps:     conns, embryos, clients6, embryos6 (read, write), services (read), locks, loads, hints; presence
  * verdicts: none
  *
- * A connection may come several times, as packets go on while the old tables are read: the newest version
- * counts. Another director's times have gone through a network, so its copy of a connection may look half a second
- * older than the entry that it replaces.
- * Only another director's connections evict entries of the main table (migrate_evict.h); its handshakes evict the
- * oldest ones.
+ * Most of this file decides between a copy and an existing entry for the same client address, client port and service:
+ * - A connection may arrive several times, because traffic continues while the other plane's tables are read. The
+ *   version with the latest packet wins.
+ * - A peer's timestamps have crossed a network and are imprecise. So a peer's copy may appear up to half a second older
+ *   than the entry that it replaces.
+ * - The client may have reused its port, so that the copy and the entry are different connections. The tolerance is
+ *   then much smaller.
+ * - In a handover of a VIP (KNOB_AWAITING_SYNC), both directors send their connections. A late copy must not reopen a
+ *   connection that has ended here.
+ *
+ * Only a peer's connections may evict entries from a full main table (migrate_evict.h). A peer's handshakes evict the
+ * oldest half-open entries.
  */
 #ifndef SLUICE_MIGRATE_H
 #define SLUICE_MIGRATE_H
@@ -23,19 +39,32 @@
 #include "../nat/nat_hints.h"
 #include "../conn/states.h"
 
+/*
+ * Where a copy comes from. The first two kinds come from the main and the half-open table of the plane that this one
+ * replaces. MIGRATED_FROM_PEER comes from a scan of a peer's table.
+ */
 enum migrated_kind {
 	MIGRATED_ESTABLISHED = 0,
 	MIGRATED_HALF_OPEN = 1,
 	MIGRATED_FROM_PEER = 2,
-	MIGRATED_RECORDED = 3, /* another director's handshake, or the template that it implies */
-	MIGRATED_UNDATED = 4,  /* as MIGRATED_FROM_PEER, from a director that does not send its clock */
+	/* a peer's handshake, as a sync record reports it, or the persistence template that it implies */
+	MIGRATED_RECORDED = 3,
+	/*
+	 * like MIGRATED_FROM_PEER, but the peer does not send its clock, so the time in transit makes the copy appear
+	 * newer
+	 */
+	MIGRATED_UNDATED = 4,
 };
 
+/*
+ * A copy of one connection, written by the daemon. The indexes are those of this plane, and `port` is the client's.
+ * `state` is an enum conn_state, and `kind` an enum migrated_kind.
+ */
 struct migrated_conn {
 	struct address client;
 	__u32 service_idx;
 	__u32 real_idx;
-	__u32 last_seen; /* jiffies */
+	__u32 last_seen; /* time of the last packet, in this host's jiffies */
 	__u16 port;
 	__u8 state;
 	__u8 kind;
@@ -48,11 +77,18 @@ static __always_inline bool migrate_is_from_peer(const struct migrated_conn *cop
 
 #define MIGRATE_CONN_BATCH 96
 
-/* Two counts in one result. */
+/*
+ * The results of migrate_conn(), whose sum over a batch holds two counts. The lowest byte counts the copies that
+ * failed. The next byte counts those that replaced an idle UDP flow or template.
+ */
 #define MIGRATE_ONE_FAILED 1
 #define MIGRATE_ONE_RECYCLED 0x100
 
-/* Kept in case it lives, by a time in the future: SharedConnections.keepOrphans(). */
+/*
+ * Returns whether the entry is an orphan: a handshake of a lost peer that is kept in case its connection is alive. The
+ * daemon gives such an entry the state CLOSE and a timestamp in the future (SharedConnections.keepOrphans()), so that
+ * timestamp must not be compared with a copy's.
+ */
 static __always_inline bool migrate_is_orphan(struct conn *conn, __u32 meta, __u32 now)
 {
 	return conn_state(meta) == ST_CLOSE &&
@@ -60,9 +96,12 @@ static __always_inline bool migrate_is_orphan(struct conn *conn, __u32 meta, __u
 }
 
 /*
- * The slack for a copy of another connection from the same client port, which has another server or local port. It
- * covers the rounding of times, and no more: the copy of an end must not replace the client's next connection. An
- * undated copy keeps the whole slack, because the entry may be an end that looks newer by its time in the link's queue.
+ * Returns by how many jiffies a copy may appear older than an entry and still replace it, if the two are different
+ * connections from the same client port, with another server or local port. The tolerance only covers the rounding of
+ * timestamps, because the copy of an ended connection must not replace the client's next connection.
+ *
+ * An undated copy keeps the full half second. The entry may itself be an ended connection from that peer, which appears
+ * newer than it is by the time that it was queued on the sync link.
  */
 static __always_inline __u32 migrate_other_conn_tolerance(const struct migrated_conn *copy)
 {
@@ -70,9 +109,10 @@ static __always_inline __u32 migrate_other_conn_tolerance(const struct migrated_
 }
 
 /*
- * Has the client just opened the connection while an address changes hands? The entry's time is then that of the
- * handshake, so an older copy from the former master belongs to the client's previous connection, even if both went to
- * the same server. A handshake is in the main table if its SYN has met a half-closed entry.
+ * Returns whether the client has just opened the entry's connection during a handover. The entry's timestamp is then
+ * that of its handshake. An older copy from the former master must therefore belong to the client's previous
+ * connection, even if both went to the same server. A handshake can be in the main table if its SYN has found a
+ * half-closed entry there.
  */
 static __always_inline bool migrate_is_just_opened(enum conn_table table, __u32 meta)
 {
@@ -81,7 +121,10 @@ static __always_inline bool migrate_is_just_opened(enum conn_table table, __u32 
 		state_is_half_open(conn_state(meta)));
 }
 
-/* 0: this table has an entry of the flow that is as new; an older one is deleted. */
+/*
+ * Deletes the flow's entry from this table if the copy is newer, where the copy may appear older by up to `tolerance`
+ * jiffies. Returns true if the table has no entry for the flow afterward, and false if the entry stays.
+ */
 static __always_inline bool migrate_delete_older(enum conn_table table, struct flow *flow,
 						 const struct migrated_conn *copy, __u32 tolerance)
 {
@@ -107,7 +150,7 @@ static __always_inline bool real_is_nat(__u32 real_idx)
 	return real && real->method == METHOD_NAT;
 }
 
-/* 0: its service is gone. */
+/* Initializes the flow from a copy. Returns false if the copy's service does not exist. */
 static __always_inline bool migrate_flow_init(struct flow *flow, const struct migrated_conn *copy)
 {
 	struct service *service = TABLE_AT(services, copy->service_idx);
@@ -119,7 +162,10 @@ static __always_inline bool migrate_flow_init(struct flow *flow, const struct mi
 	return true;
 }
 
-/* The flow's entry is new, and the same client may have had a local port at its place before. */
+/*
+ * Clears the local port of the flow's new entry. An earlier connection of the same client may have left a port in the
+ * same slot.
+ */
 __noinline int migrate_clear_lport(struct flow *flow)
 {
 	struct conn_ref ref = {};
@@ -130,8 +176,9 @@ __noinline int migrate_clear_lport(struct flow *flow)
 }
 
 /*
- * Does a peer's handshake, or the template that it implies, bring no news? It may come late, or be replayed, and must
- * not change an established connection.
+ * Returns whether a copied handshake, or the template that it implies, adds nothing to the main table. Such a copy may
+ * be late or replayed, and must not change an established connection. An existing template with the same server is only
+ * refreshed.
  */
 static __always_inline bool migrate_is_redundant(struct flow *flow,
 						 const struct migrated_conn *copy)
@@ -156,11 +203,21 @@ static __always_inline bool migrate_is_handshake(const struct migrated_conn *cop
 }
 
 /*
- * How much newer than its connection's end a copy may look. Earlier releases do not date their copies, so the time in
- * the link's queue makes those younger. In a handover, peers send our own handshakes of the last 4 s back, behind their
- * whole table. At other times, the copy of an established connection has to be older than the end to be ignored, and
- * an undated one older by the whole slack. A young entry has the time of its handshake, so a dated copy of it that is
- * clearly later than the end belongs to the client's next connection.
+ * Returns by how many jiffies a copy may appear newer than the local entry and still count as a late copy of the same
+ * connection, which is ignored. A negative result means that the copy must be that much older.
+ *
+ * In a handover:
+ * - 100 ms for a dated copy in the state ESTABLISHED_NEW. Such a copy has the timestamp of its handshake, so one that
+ *   is clearly later than the local entry's end belongs to the client's next connection.
+ * - 5 s for a handshake. Peers send this director's own handshakes of the last 4 s back, queued behind their whole
+ *   table.
+ * - Half a second for all other copies.
+ *
+ * At other times:
+ * - Half a second for a handshake.
+ * - A dated copy of an established connection must be older than the local entry's end.
+ * - An undated copy must be older by half a second. Earlier releases do not date their copies, so the time in the sync
+ *   link's queue makes them appear newer.
  */
 static __always_inline __s32 migrate_max_lag(const struct migrated_conn *copy)
 {
@@ -175,8 +232,10 @@ static __always_inline __s32 migrate_max_lag(const struct migrated_conn *copy)
 }
 
 /*
- * Has a peer's handshake been completed here, and perhaps been closed, about when the peer heard of it? When an
- * address moves, both directors send, so the copy of an established connection may cross its end, too.
+ * Returns whether the copy is outdated, because its connection has already progressed further here. A peer's handshake
+ * may have been completed here, and perhaps closed, at about the time when the peer learned of it. While a VIP moves,
+ * both directors send their connections, so the copy of an established connection may also arrive after the connection
+ * has ended here.
  */
 __noinline int migrate_is_completed_here(struct flow *flow, struct migrated_conn *copy)
 {
@@ -194,8 +253,9 @@ __noinline int migrate_is_completed_here(struct flow *flow, struct migrated_conn
 }
 
 /*
- * Is this handshake here already? During a handover the peers send ours back. Replacing it would undo what has
- * happened since, and race with its next segment.
+ * Merges a copied handshake into an existing half-open entry with the same server. Returns 1 if the copy needs no
+ * insertion, because it was merged or is outdated. During a handover, peers send this director's own handshakes back.
+ * Replacing the entry would undo what has happened since, and would race with the connection's next segment.
  */
 __noinline int migrate_merge_handshake(struct flow *flow, struct migrated_conn *copy)
 {
@@ -208,19 +268,28 @@ __noinline int migrate_merge_handshake(struct flow *flow, struct migrated_conn *
 		return migrate_is_completed_here(flow, copy);
 	if ((__s32)(flow->last_seen - READ_ONCE(conn->last_seen)) > 0)
 		WRITE_ONCE(conn->last_seen, flow->last_seen);
-	/* A scan's copy may have overtaken the record. Without its SYN-ACK, it would be stale in a reset hold. */
+	/*
+	 * A copy from a table scan may have overtaken the sync record that reports the SYN-ACK. Without that state,
+	 * conn_is_stale_handshake() would drop the client's segments during a handover.
+	 */
 	if (copy->state == ST_SYNACK)
 		conn_set_state(conn, meta, ST_SYNACK);
 	return 1;
 }
 
-/* A failover loses nothing if such a copy has found no room. */
+/*
+ * Returns whether the copy is a peer's closed connection. If it does not fit, a failover loses nothing, so that is not
+ * counted as a failure.
+ */
 static __always_inline bool migrate_is_dispensable(const struct migrated_conn *copy)
 {
 	return migrate_is_from_peer(copy) && state_is_closed(copy->state);
 }
 
-/* An enum insert_result. */
+/*
+ * Inserts the copy into the table for its kind, and evicts an entry if that kind allows it. The flow is locked and has
+ * no entry. Returns an enum insert_result.
+ */
 static __always_inline int migrate_insert(struct flow *flow, const struct migrated_conn *copy)
 {
 	int result;
@@ -251,11 +320,13 @@ static __always_inline int migrate_insert(struct flow *flow, const struct migrat
 }
 
 /*
- * Deletes the entry of a locked flow if a peer's handshake with another server or local port came after it began. That
- * connection has ended unreported, for example at a master whose daemon is dead, and the client has used its port
- * again. After a takeover the new connection's packets may have renewed the entry already, so its last packet is no
- * measure: an entry that is no longer young began at least half a second before. A half-closed entry may be younger
- * than that, and still carry data.
+ * Deletes the flow's entry if a peer's handshake with another server or local port is later than the start of the
+ * entry's connection. That connection has then ended without a report, for example at a master whose daemon is dead,
+ * and the client has reused its port. The caller holds the flow's lock.
+ *
+ * After a takeover, the new connection's packets may already have refreshed the old entry, so the time of its last
+ * packet is no measure. Instead, an entry that is ESTABLISHED or closed is taken to have begun at least half a second
+ * before its last packet. That does not apply to a half-closed entry, which may be younger and still carry data.
  */
 __noinline int migrate_delete_previous_conn(struct flow *flow, __u32 real_idx, __u32 other_port)
 {
@@ -267,7 +338,10 @@ __noinline int migrate_delete_previous_conn(struct flow *flow, __u32 real_idx, _
 		return 0;
 	conn = ref.conn;
 	meta = READ_ONCE(conn->meta);
-	/* An ended entry may have lost its port to another client, and still be the handshake's own. */
+	/*
+	 * With the same server, only a different local port shows a different connection. An ended entry may have lost
+	 * its port to another client, and still be the handshake's own connection.
+	 */
 	if ((meta & REAL_MASK) == real_idx &&
 	    !(other_port && conn_lport_read(ref.conn_lport).owner_tag == ref.owner_tag))
 		return 0;
@@ -280,7 +354,11 @@ __noinline int migrate_delete_previous_conn(struct flow *flow, __u32 real_idx, _
 	return 0;
 }
 
-/* Enters the flow, which is locked, unless what is here is as new. other_port: than the entry has. An enum insert_result. */
+/*
+ * Inserts the copy, unless the flow has an entry that is at least as new. The caller holds the flow's lock.
+ * `other_port` is set if the copy has a local port that the entry does not have. Returns an enum insert_result, which
+ * is INSERT_OK also if the existing entry stays.
+ */
 static __always_inline int
 migrate_insert_if_newer(struct flow *flow, const struct migrated_conn *copy, bool other_port)
 {
@@ -303,10 +381,13 @@ migrate_insert_if_newer(struct flow *flow, const struct migrated_conn *copy, boo
 }
 
 /*
- * Does the flow go to this server by full NAT, from a port of ours? A director that reaches the server by another
- * method keeps no port in its copy. If that copy came back and replaced the entry, the next packet would get
- * another port, and the server would reset the connection. The copy of an ended connection has no port either if the
- * sender has given that port out again, and it must still end our entry.
+ * Returns whether the flow's entry leads to this server by full NAT, and has a local port. A copy without a port must
+ * not replace such an entry. A director that reaches the server by another forwarding method keeps no port in its copy.
+ * If that copy came back and replaced the entry, the next packet would get another port, and the server would reset the
+ * connection.
+ *
+ * The caller makes an exception for the copy of an ended connection. That copy also lacks its port if the sender has
+ * reallocated the port, and it must still end the entry here.
  */
 __noinline int migrate_has_lport_to(struct flow *flow, __u32 real_idx)
 {
@@ -317,10 +398,17 @@ __noinline int migrate_has_lport_to(struct flow *flow, __u32 real_idx)
 	       conn_lport_read(ref.conn_lport).owner_tag == ref.owner_tag;
 }
 
-/* Enters a connection that comes without a local port. 0, MIGRATE_ONE_FAILED or MIGRATE_ONE_RECYCLED. */
+/*
+ * Imports one connection that has no local port. Returns MIGRATE_ONE_FAILED, MIGRATE_ONE_RECYCLED, or 0 if the copy was
+ * inserted normally or was not needed.
+ */
 __noinline int migrate_conn(struct migrated_conn *copy)
 {
-	struct flow flow = {}; /* on the stack, as in rehash_entry() */
+	/*
+	 * Not in per-CPU scratch memory: the daemon runs this code, and a packet may interrupt it and overwrite that
+	 * memory.
+	 */
+	struct flow flow = {};
 	struct conn_lock *lock;
 	int result;
 
@@ -339,13 +427,17 @@ __noinline int migrate_conn(struct migrated_conn *copy)
 		result = migrate_insert_if_newer(&flow, copy, false);
 	conn_unlock(lock);
 	if (real_is_nat(copy->real_idx))
-		nat_hint_store(&flow, copy->real_idx); /* else its next reply would go through all services */
+		/* otherwise the next reply would have to search all services of the server */
+		nat_hint_store(&flow, copy->real_idx);
 	if (result == INSERT_RECYCLED)
 		return MIGRATE_ONE_RECYCLED;
 	return result == INSERT_OK || migrate_is_dispensable(copy) ? 0 : MIGRATE_ONE_FAILED;
 }
 
-/* Enters a packet full of them; returns the sum of their results. */
+/*
+ * Imports up to MIGRATE_CONN_BATCH copies from the array between `next` and `end`. Returns the sum of the results of
+ * migrate_conn().
+ */
 static __always_inline int migrate_conn_batch(struct migrated_conn *next, void *end)
 {
 	int i, sum = 0;
@@ -357,7 +449,7 @@ static __always_inline int migrate_conn_batch(struct migrated_conn *next, void *
 		if ((void *)(next + 1) > end)
 			break;
 		copy = *next;
-		sum += migrate_conn(&copy); /* without a branch, or the verifier would follow each count */
+		sum += migrate_conn(&copy); /* no branch here, or the verifier would explore every possible count */
 	}
 	return sum;
 }

@@ -1,40 +1,53 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * migrate_evict: evicts an entry of a full main table for another director's connection.
+ * migrate_evict: evicts an entry from the full main connection table, to make space for a peer's connection.
  *
- * in:       a flow, which is locked, and its state
- * out:      a free way in one of its sets
+ * If the master's table is full, the master evicts entries, but connection sync does not report which ones. The
+ * backup's table then fills with connections that the master no longer has. The backup cannot repeat the master's
+ * choice, because the two directors use different hash keys. So this file picks the entry that the peer has most likely
+ * lost too. migrate.h calls evict_for_peer_conn() when the daemon imports a peer's connection and no way is free.
+ *
+ * in:       a locked flow, and the state of its connection
+ * out:      a free way in one of the flow's sets
  * maps:     conns (read, write), loads (atomics), config (table_full_at, evicted_at)
  * verdicts: none
  *
- * The other director does not say what it has evicted, and its hashes differ from ours. So all of the flow's sets are
- * searched for a closing connection, before a live one gives way that the other may still have.
- *
- * UDP flows and templates never close. Where they fill the table, the other director evicts the longest idle of 8 ways,
- * and we the longest idle of 72: with tables of one size, that one is gone there, or among the next to go. They never
- * displace a TCP or SCTP connection.
+ * A flow can be stored in 18 sets of four ways. The victim is chosen in this order:
+ * 1. A closing or expired connection in any of these sets. All sets are searched before a live connection is evicted,
+ *    which the peer may still have.
+ * 2. The longest idle persistence template or UDP flow, if the sets hold many of them. These entries never close. Where
+ *    they fill the table, the peer evicts the longest idle of 8 ways, and this file the longest idle of 72. With tables
+ *    of equal size, the victim is already gone at the peer, or is among the next to go.
+ * 3. Another live entry. A UDP flow or a template never displaces a TCP or SCTP connection.
  */
 #ifndef SLUICE_MIGRATE_EVICT_H
 #define SLUICE_MIGRATE_EVICT_H
 
 #include "../conn/insert.h"
 
-/* UDP flows and templates, as bits: only their timeout ends them. */
+/* A bit mask of the states of UDP flows and persistence templates, which end only by their timeout. */
 #define TIMEOUT_ONLY_STATES (1U << ST_UDP | 1U << ST_TEMPLATE | 1U << ST_TEMPLATE_ASSURED)
 
-/* With fewer of a kind among a flow's ways, something else fills the table, and the longest idle may well be in use. */
+/*
+ * The minimum number of UDP flows or templates in a flow's sets for one of them to be recycled. With fewer, other
+ * entries are filling the table, and even the longest idle candidate may well be in use.
+ */
 #define MIN_RECYCLE_CANDIDATES 16
 
 enum insert_result {
 	INSERT_FAILED = 0,
 	INSERT_OK = 1,
-	INSERT_DISPLACED = 2, /* a live connection has given way */
-	INSERT_RECYCLED = 3,  /* the longest idle of many UDP flows or templates has */
+	INSERT_DISPLACED = 2, /* inserted, after a live connection was evicted */
+	INSERT_RECYCLED = 3,  /* inserted, after the longest idle of many UDP flows or templates was evicted */
 };
 
+/*
+ * The result of evict_scan_set(): the key, the location and the idle time in jiffies of the longest idle candidate so
+ * far, and the number of candidates.
+ */
 struct evict_scan {
 	__u64 key;
-	__u32 way; /* set * WAYS + way */
+	__u32 way; /* the candidate's location: set * WAYS + way */
 	__s32 idle;
 	__u32 count;
 };
@@ -44,7 +57,11 @@ static __always_inline bool state_is_closed(__u32 state)
 	return state == ST_TIME_WAIT || state == ST_CLOSE || state == ST_SCTP_CLOSED;
 }
 
-/* Frees a way in the two sets from `choice` on, unless all entries there are above this class. */
+/*
+ * Frees the best way in the flow's sets number `choice` and `choice + 1`, and returns 1. Returns 0 if all entries there
+ * have a victim_class (conn/insert.h) above `max_class`, or if the best victim is a live connection that is at least as
+ * recent as the flow.
+ */
 __noinline int evict_in_set_pair(struct flow *flow, __u32 choice, __u32 max_class)
 {
 	__u32 first, second, class;
@@ -74,11 +91,18 @@ __noinline int evict_in_set_pair(struct flow *flow, __u32 choice, __u32 max_clas
 	if (class > CLASS_CLOSING)
 		WRITE_IF_CHANGED(config.evicted_at, flow->now);
 	if (choice)
-		WRITE_ONCE(config.table_full_at, flow->now - 1); /* conn_find_overflow_slot() has to search again */
+		/*
+		 * Makes conn_find_overflow_slot() search again. It skips its search in a tick in which the table was
+		 * found full.
+		 */
+		WRITE_ONCE(config.table_full_at, flow->now - 1);
 	return 1;
 }
 
-/* Counts the entries of a set that are in these states, and keeps the one that has been idle longest. */
+/*
+ * Counts the entries of a set whose state is in the bit mask `states`, and keeps the longest idle one in `scan`. Skips
+ * free and locked ways.
+ */
 __noinline int evict_scan_set(struct evict_scan *scan, __u32 set_idx, __u32 states, __u32 now)
 {
 	struct conn_set *set = TABLE_AT(conns, set_idx);
@@ -102,7 +126,10 @@ __noinline int evict_scan_set(struct evict_scan *scan, __u32 set_idx, __u32 stat
 	return 0;
 }
 
-/* Frees the longest idle way of those in these states, if the flow's sets have at least `min_count` of them. */
+/*
+ * Evicts the longest idle entry whose state is in the bit mask `states`, if the flow's sets hold at least `min_count`
+ * such entries. Returns 1 if it evicted one.
+ */
 __noinline int evict_max_idle(struct flow *flow, __u32 states, __u32 min_count)
 {
 	struct evict_scan scan = {};
@@ -120,11 +147,14 @@ __noinline int evict_max_idle(struct flow *flow, __u32 states, __u32 min_count)
 	conn_delete(&set->way[scan.way & (WAYS - 1)], scan.key);
 	stats_count_event(EVENT_EVICTED);
 	WRITE_IF_CHANGED(config.evicted_at, flow->now);
-	WRITE_ONCE(config.table_full_at, flow->now - 1); /* as in evict_in_set_pair() */
+	WRITE_ONCE(config.table_full_at, flow->now - 1); /* makes conn_find_overflow_slot() search again */
 	return 1;
 }
 
-/* An enum insert_result. */
+/*
+ * Frees a way for a peer's connection in the given state. Returns an enum insert_result that says what was evicted, or
+ * INSERT_FAILED if nothing was. The caller inserts the entry.
+ */
 __noinline int evict_for_peer_conn(struct flow *flow, __u32 state)
 {
 	state &= STATE_MASK;
@@ -134,7 +164,7 @@ __noinline int evict_for_peer_conn(struct flow *flow, __u32 state)
 			return INSERT_OK;
 	if (state_is_closed(state))
 		return INSERT_FAILED;
-	/* The templates of a SYN flood go first, as they do at the other director. */
+	/* Templates that are not assured, such as those of a SYN flood, go first, as they do at the peer. */
 	if (evict_max_idle(flow, 1U << ST_TEMPLATE, MIN_RECYCLE_CANDIDATES) ||
 	    evict_max_idle(flow, TIMEOUT_ONLY_STATES, MIN_RECYCLE_CANDIDATES))
 		return INSERT_RECYCLED;

@@ -1,14 +1,23 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * migrate_port: enters connections with full NAT that another plane has, each with its local port.
+ * migrate_port: imports full NAT connections from another data plane, each together with its local port.
  *
- * in:       connections and their ports, which Java read there (ConnectionWriter.java)
- * out:      entries as if they had been opened here; for each what became of it
+ * With full NAT, the server knows a connection by the director's local address and port. The connection survives an
+ * upgrade or a failover only if the new plane uses the same port and the same sequence number offsets. So this file
+ * extends migrate.h: it imports the connection entry, and restores the port's struct local_port. The same applies to
+ * NAT connections behind the SYN proxy, which have a local port too.
+ *
+ * No network packet runs this code. The daemon (ConnectionWriter.java) runs the program sluice_inherit_ports through
+ * BPF_PROG_TEST_RUN, with an array of struct migrated_port as the packet's data.
+ *
+ * in:       a batch of connections with their local ports
+ * out:      connection entries and ports, as if they had been opened here; an outcome for each connection
  * maps:     those of migrate and lport_assign
  * verdicts: none
  *
- * The port comes with the entry while the flow is locked: a packet in between would get another port, which the
- * server refuses. So a connection whose port another one has here is not entered: two masters may both have given it out.
+ * The entry and its port are written under one hold of the flow's lock. A packet in between would allocate another
+ * port, which the server would refuse. For the same reason, a connection is not imported at all if another connection
+ * keeps its port here. That can happen when two masters have both allocated the port.
  */
 #ifndef SLUICE_MIGRATE_PORT_H
 #define SLUICE_MIGRATE_PORT_H
@@ -16,31 +25,36 @@
 #include "../fnat/lport_assign.h"
 #include "migrate.h"
 
+/* A copy of one connection and its local port. The daemon writes all fields except `outcome`. */
 struct migrated_port {
 	struct migrated_conn conn;
-	/* As in struct local_port. */
+	/* The fields without a comment have the same meaning as in struct local_port and struct synproxy_port. */
 	__u32 seq_delta;
 	__u32 tsval_delta;
 	__u32 reply_seq_delta;
 	__u32 close_info;
 	__u32 last_tsval;
 	__u16 port;
-	__u16 addr_idx; /* the address's number here */
+	__u16 addr_idx; /* index of the local address in this plane's local_addresses */
 	__u16 server_port;
 	__u8 protocol;
-	__u8 synproxy_state; /* the state in struct synproxy_port */
+	__u8 synproxy_state; /* the field `state` of struct synproxy_port */
 	__u32 reply_tsval_delta;
 	__u32 first_seq;
-	__u16 delivery_bits; /* of `addr_idx`: what the server is told of its client, and how far that is */
+	__u16 delivery_bits; /* how the client's address is sent to the server, and how far that has progressed */
 	__u8 header_len;
-	__u8 outcome; /* written here: enum port_outcome */
+	__u8 outcome; /* the result for the daemon, an enum port_outcome */
 };
 
+/*
+ * The result of importing one connection. OUTCOME_INSERTED also covers a copy that was not needed. OUTCOME_CLASHED
+ * means that another connection keeps the port, and OUTCOME_TABLE_FULL covers all other failures.
+ */
 enum port_outcome {
 	OUTCOME_TABLE_FULL = 0,
 	OUTCOME_INSERTED = 1,
 	OUTCOME_CLASHED = 2,
-	OUTCOME_RECYCLED = 3, /* entered, by INSERT_RECYCLED */
+	OUTCOME_RECYCLED = 3, /* inserted, after an idle UDP flow or template was evicted (INSERT_RECYCLED) */
 };
 
 #define MIGRATE_PORT_BATCH 48
@@ -53,9 +67,10 @@ static __always_inline bool migrate_is_served_by_peer(struct conn *conn)
 }
 
 /*
- * The other director may have evicted a handshake, a closing connection or a UDP flow, and given its port out again.
- * If it serves the holder's service, it may also have seen the end of an established connection, whose report we have
- * missed or get later.
+ * Returns whether `conn`, which owns a local port here, must give up that port to the peer's connection `flow`. The
+ * peer may have evicted a handshake, a closing connection or a UDP flow, and reallocated its port. If the peer serves
+ * the owner's service, it may also have seen the end of an established connection, whose report was lost or has yet to
+ * arrive here.
  */
 static __always_inline bool migrate_owner_yields_lport(struct conn *conn, struct flow *flow)
 {
@@ -70,8 +85,10 @@ static __always_inline bool migrate_owner_yields_lport(struct conn *conn, struct
 }
 
 /*
- * Locks the port for the flow, unless another one has it here. That one is locked meanwhile, as in lport_claim(), and
- * may give the port up to a flow that is not over. An enum port_outcome.
+ * Locks the local port in `slot` for the imported flow, whose connection is in `state`. If another flow owns the port,
+ * that flow is locked during the decision, as in lport_claim(). The owner may lose the port, but never to a connection
+ * that is already closed. Returns an enum port_outcome, where OUTCOME_INSERTED means that the port is locked for the
+ * caller.
  */
 __noinline int migrate_lock_lport(struct flow *flow, __u32 slot, __u32 port, __u32 state)
 {
@@ -96,12 +113,13 @@ __noinline int migrate_lock_lport(struct flow *flow, __u32 slot, __u32 port, __u
 	}
 	owned = key && key != flow->key && lport_is_owned_by(&other, lport, &ref);
 	if (owned && (state_is_closed(state) || !migrate_owner_yields_lport(ref.conn, flow))) {
-		if (lport->port == port) /* else another server or address has the same slot */
+		if (lport->port == port) /* otherwise a port of another server or local address occupies the slot */
 			outcome = OUTCOME_CLASHED;
 	} else if (lport_lock(lport, key, flow->key)) {
 		if (owned)
 			conn_lport_write(ref.conn_lport, 0, 0, 0);
-		if (owned && state_is_established(conn_state(READ_ONCE(ref.conn->meta)))) /* no drain is to wait for it */
+		/* delete an established owner, so that no drain waits for it */
+		if (owned && state_is_established(conn_state(READ_ONCE(ref.conn->meta))))
 			conn_delete(ref.conn, key);
 		outcome = OUTCOME_INSERTED;
 	}
@@ -110,7 +128,10 @@ __noinline int migrate_lock_lport(struct flow *flow, __u32 slot, __u32 port, __u
 	return outcome;
 }
 
-/* The port was copied before its server's SYN-ACK, and the other plane has seen that since. */
+/*
+ * Updates a port that was imported before its server's SYN-ACK, from a later copy. The other plane has seen the SYN-ACK
+ * in the meantime, which confirms where the client's stream begins.
+ */
 static __always_inline void migrate_copy_confirmation(struct local_port *lport, struct flow *flow,
 						      struct migrated_port *port_copy)
 {
@@ -119,7 +140,8 @@ static __always_inline void migrate_copy_confirmation(struct local_port *lport, 
 	    port_copy->delivery_bits & DELIVERY_BIT_UNCONFIRMED ||
 	    lport->seq_delta != port_copy->seq_delta || lport->header_len != port_copy->header_len)
 		return;
-	if (lport->header_len) /* the client has got that SYN-ACK with a random offset: server_cookie.h */
+	/* with a PROXY header, the client received that SYN-ACK with a random offset (server_cookie.h) */
+	if (lport->header_len)
 		lport_set_deltas(lport, lport->seq_delta, lport->tsval_delta,
 				 port_copy->reply_seq_delta);
 	delivery_import(lport, port_copy->delivery_bits, port_copy->header_len,
@@ -127,8 +149,9 @@ static __always_inline void migrate_copy_confirmation(struct local_port *lport, 
 }
 
 /*
- * A peer has just given this port out. If we take over and it comes back, as after a freeze, both go on from their
- * cursors before they hear of each other. So ours stays a quarter of the range ahead.
+ * Moves this director's port cursor a quarter of the range ahead of a port that a peer has just allocated. Suppose that
+ * this director takes over and the peer then comes back, for example after a freeze. Both allocate ports from their
+ * cursors until they notice each other, and the distance keeps them from choosing the same ports.
  */
 static __always_inline void migrate_skip_peer_lports(struct migrated_port *port_copy)
 {
@@ -145,7 +168,10 @@ static __always_inline void migrate_skip_peer_lports(struct migrated_port *port_
 		   (port - config.lport_first + config.lport_count / 4) * count);
 }
 
-/* Enters the port of a flow, which is locked, unless it has one here. An enum port_outcome. */
+/*
+ * Restores the local port of a flow that has an entry. If the entry has a port already, that port is kept. The caller
+ * holds the flow's lock. Returns an enum port_outcome.
+ */
 __noinline int migrate_insert_lport(struct flow *flow, struct migrated_port *port_copy)
 {
 	struct synproxy_port *proxy;
@@ -169,7 +195,7 @@ __noinline int migrate_insert_lport(struct flow *flow, struct migrated_port *por
 	outcome = migrate_lock_lport(flow, slot, port_copy->port, port_copy->conn.state);
 	if (outcome != OUTCOME_INSERTED)
 		return state_is_closed(port_copy->conn.state) ? OUTCOME_INSERTED : outcome;
-	ORDER_BARRIER(); /* as in lport_claim() */
+	ORDER_BARRIER(); /* orders the lock before the writes to the port, as in lport_claim() */
 	lport_bind(lport, port_copy->conn.real_idx, port_copy->server_port, port_copy->protocol,
 		   port_copy->addr_idx, port_copy->port);
 	lport_import(lport, &port_copy->conn.client, port_copy->conn.last_seen,
@@ -189,7 +215,7 @@ __noinline int migrate_insert_lport(struct flow *flow, struct migrated_port *por
 	return OUTCOME_INSERTED;
 }
 
-/* Deletes the entry of a flow, which is locked. */
+/* Deletes the flow's entry, if it has one. The caller holds the flow's lock. */
 __noinline int migrate_delete_conn(struct flow *flow)
 {
 	struct conn_ref ref = {};
@@ -199,7 +225,7 @@ __noinline int migrate_delete_conn(struct flow *flow)
 	return 0;
 }
 
-/* Has the flow, which is locked, this port here? */
+/* Returns whether the flow's entry already has the copy's local address and port. The caller holds the flow's lock. */
 __noinline int migrate_has_same_lport(struct flow *flow, struct migrated_port *port_copy)
 {
 	struct conn_lport conn_lport;
@@ -212,17 +238,27 @@ __noinline int migrate_has_same_lport(struct flow *flow, struct migrated_port *p
 	       (conn_lport.addr_flags & (MAX_LOCAL_ADDRS - 1)) == port_copy->addr_idx;
 }
 
-/* An enum port_outcome. */
+/*
+ * Imports one connection with its local port, and returns an enum port_outcome. If the port cannot be restored, the
+ * entry is deleted.
+ */
 __noinline int migrate_conn_with_lport(struct migrated_port *port_copy)
 {
-	struct flow flow = {}; /* on the stack, as in rehash_entry() */
+	/*
+	 * Not in per-CPU scratch memory: the daemon runs this code, and a packet may interrupt it and overwrite that
+	 * memory.
+	 */
+	struct flow flow = {};
 	struct conn_lock *lock;
 	int result, outcome = OUTCOME_TABLE_FULL;
 	bool same_port;
 
 	if (!port_copy || !migrate_flow_init(&flow, &port_copy->conn))
 		return OUTCOME_TABLE_FULL;
-	/* Without an entry the client's next segment brings its cookie again, and the SYN proxy begins anew. */
+	/*
+	 * Skip a connection for which the SYN proxy still waits for the server. Without an entry, the client's next
+	 * segment presents its cookie again, and the proxy starts over.
+	 */
 	if (port_copy->synproxy_state == SYNPROXY_WAITING)
 		return OUTCOME_INSERTED;
 	if (collision_supersedes_copy(&flow, port_copy->conn.real_idx, port_copy->conn.state))
@@ -248,7 +284,10 @@ __noinline int migrate_conn_with_lport(struct migrated_port *port_copy)
 	return outcome;
 }
 
-/* Enters a packet full of them, and writes each one's outcome. */
+/*
+ * Imports up to MIGRATE_PORT_BATCH connections from the array between `next` and `end`, and writes each outcome back
+ * into the array.
+ */
 static __always_inline void migrate_port_batch(struct migrated_port *next, void *end)
 {
 #pragma nounroll

@@ -1,14 +1,21 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * migrate_totals: adds the counts of an old plane with another layout.
+ * migrate_totals: carries the traffic counters of a replaced data plane over to this one.
  *
- * in:       a server or a counter, and what to add; Java reads it from the old maps (MigratedTotals.java)
- * out:      totals that go on
+ * A plane with a different map layout, as after an upgrade, starts with new maps. Without this file, each server's
+ * totals of connections, packets and bytes, and the verdict counters, would restart at zero. The daemon reads the old
+ * maps (MigratedTotals.java), and runs the program sluice_totals through BPF_PROG_TEST_RUN, with an array of struct
+ * migrated_total as the packet's data.
+ *
+ * in:       a batch of real servers and counters, each with the amounts to add
+ * out:      totals that continue from the old plane's values
  * maps:     traffic, counters (write)
  * verdicts: none
  *
- * Each processor has its own totals, and programs do not expect another writer. So this program adds to
- * the shared row, and to the verdicts of the processor it runs on in one instruction, which no packet can interrupt.
+ * Packets are already being counted at that time. Each CPU has its own totals, which it updates without atomics, so no
+ * other writer may touch them. This program therefore adds a server's totals to the shared row, which always uses
+ * atomics. It adds a verdict count to the counter of the CPU that it runs on, in a single instruction that no packet
+ * can interrupt.
  */
 #ifndef SLUICE_MIGRATE_TOTALS_H
 #define SLUICE_MIGRATE_TOTALS_H
@@ -16,9 +23,9 @@
 #include "../../include/maps.h"
 
 struct migrated_total {
-	__u32 index;  /* of a real server; of a counter where is_counter */
+	__u32 index;  /* index of a real server or, if is_counter is set, of an entry in `counters` */
 	__u32 is_counter;
-	struct traffic total; /* of a counter the first field */
+	struct traffic total; /* the amounts to add; a counter uses only the field `connections` */
 };
 
 #define MIGRATE_TOTAL_BATCH 48
@@ -45,7 +52,7 @@ static __always_inline void migrate_total(struct migrated_total *entry)
 	__sync_fetch_and_add(&t->out_bytes, entry->total.out_bytes);
 }
 
-/* Adds a packet full of them. */
+/* Adds up to MIGRATE_TOTAL_BATCH totals from the array between `next` and `end`. */
 static __always_inline void migrate_total_batch(struct migrated_total *next, void *end)
 {
 #pragma nounroll

@@ -1,14 +1,24 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * sync_record: decides whether the peers get a record of a new TCP connection (docs/development/records.md).
+ * sync_record: decides whether to send the peers a sync record for a new TCP connection (docs/development/records.md).
  *
- * in:       the segment of parsed_headers_scratch(), the flow of conn_request_scratch()
+ * Connection sync in the daemon scans the table only ten times a second, and not at all once the daemon is dead. If the
+ * master fails, the backup would not know the newest connections and would reset them. So the data plane itself sends
+ * each peer a UDP datagram, the sync record, during the handshake.
+ *
+ * The record is sent along with the last segment that the director sees before the client considers itself connected.
+ * That is the SYN-ACK where replies pass through the director (NAT and full NAT), and otherwise the SYN. By then the
+ * server is chosen and all sequence number offsets are fixed.
+ *
+ * Both hooks call this file just before they send such a segment. It only decides, and stores the flow in per-CPU
+ * memory. hooks/tc_sync_record.h builds and sends the datagrams.
+ *
+ * in:       the segment in parsed_headers_scratch(), and the flow in conn_request_scratch()
  * out:      the flow in sync_pending_scratch(), for hooks/tc_sync_record.h
- * maps:     recording, pending_record_state (read, write), services (read)
+ * maps:     recording, due_records (read, write), services (read)
  * verdicts: none
  *
- * A record goes with the last segment that we see before the client can count on the connection: the SYN-ACK where
- * replies pass, else the SYN. By then the server is chosen and all offsets are fixed.
+ * Records are paused while there are more than 50,000 handshakes a second, as in a SYN flood.
  */
 #ifndef SLUICE_SYNC_RECORD_H
 #define SLUICE_SYNC_RECORD_H
@@ -18,13 +28,16 @@
 #include "../service/persist.h"
 #include "sync_wait.h"
 
-/* In half a second: 50,000 a second. */
+/* The limit of handshakes in a period of half a second, which makes 50,000 a second. */
 #define MAX_RECORDS_PER_PERIOD 25000
 
-/* A processor adds so many to the common count at once. */
+/* Each CPU adds its handshakes to the shared count in batches of this size. */
 #define RECORD_COUNT_BATCH 64
 
-/* 0 -> a processor has one packet at a time. */
+/*
+ * The pending record and this CPU's count of handshakes. One entry per CPU is enough, because a CPU processes one
+ * packet at a time.
+ */
 PERCPU_MAP(due_records, struct pending_record_state, 1);
 
 static __always_inline struct pending_record_state *sync_pending_scratch(void)
@@ -39,12 +52,16 @@ static __always_inline bool sync_records_enabled(void)
 	return config.knobs & KNOB_SYNC_RECORDS;
 }
 
-/* A pause lasts until a whole period has had fewer handshakes. */
+/*
+ * Returns whether records are paused. A pause ends one second after the limit was last exceeded, so that a whole period
+ * has stayed below the limit.
+ */
 static __always_inline bool sync_records_paused(struct sync_state *sync, __u32 now)
 {
 	return time_is_within(READ_ONCE(sync->paused_at), now, 2 * config.half_second);
 }
 
+/* Counts a handshake, and begins or extends a pause if the current period is over the limit. */
 static __always_inline void sync_count_handshake(struct sync_state *sync,
 						 struct pending_record_state *state, __u32 now)
 {
@@ -58,7 +75,11 @@ static __always_inline void sync_count_handshake(struct sync_state *sync,
 		WRITE_IF_CHANGED(sync->paused_at, now ?: 1);
 }
 
-/* For the fast path, which leaves a SYN that needs a record to the stages. During a pause, the SYN prolongs that. */
+/*
+ * Returns whether a SYN needs no record, because its service is not synchronized or records are paused. The fast path
+ * asks this, and leaves a SYN that needs a record to the slow path. During a pause the SYN is still counted, so that a
+ * continuing flood extends the pause.
+ */
 __noinline int sync_skips_record(__u32 service_idx, __u32 now)
 {
 	struct service *service = TABLE_AT(services, service_idx);
@@ -73,7 +94,10 @@ __noinline int sync_skips_record(__u32 service_idx, __u32 now)
 	return 1;
 }
 
-/* 1: the flow's record is due now. server_accepted: its server has accepted it. */
+/*
+ * Counts the flow's handshake. If a record must be sent, stores the flow in sync_pending_scratch() and returns 1.
+ * `server_accepted` is set if the server has sent its SYN-ACK.
+ */
 __noinline int sync_prepare_record(struct flow *flow, __u32 server_accepted)
 {
 	struct service *service = flow ? TABLE_AT(services, flow->service_idx) : NULL;
@@ -94,7 +118,10 @@ __noinline int sync_prepare_record(struct flow *flow, __u32 server_accepted)
 	return 1;
 }
 
-/* The same if the segment that is sent on is a server's SYN-ACK (answered), or else a client's SYN. */
+/*
+ * Calls sync_prepare_record() if the current packet is the segment that triggers a record: a server's SYN-ACK if
+ * `server_accepted` is set, and otherwise a client's SYN. Returns 1 if a record must be sent.
+ */
 __noinline int sync_prepare_record_for_packet(__u32 server_accepted)
 {
 	struct conn_request *req = conn_request_scratch();

@@ -1,14 +1,23 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * sync_wait: with connection sync, drops the segments of an unknown TCP connection for a second from its first one.
+ * sync_wait: drops the segments of an unknown TCP connection for one second, while a peer's sync record may still be in
+ * transit.
  *
- * in:       the key of a flow without an entry
- * out:      whether its segment is dropped
+ * Just after a failover, a client's ACK can reach the new master before the sync record that describes its connection
+ * (sync_record.h) has been imported. The ACK would normally pass to the host's stack, which would reset the connection.
+ * So while connection sync runs, such segments are dropped for one second, counted from the flow's first segment. The
+ * sender retransmits, and by then the entry may exist. After that second, the segments are handled as usual.
+ *
+ * The slow path of both hooks asks this file when it finds no entry: conn/connection.h and the SYN proxy for a client's
+ * segment, and nat/nat_reply.h and fnat/fnat.h for a server's.
+ *
+ * in:       the key of a flow that has no connection entry
+ * out:      whether the flow's segment is dropped
  * maps:     sightings (read, write), recording (read)
  * verdicts: none; the callers' is awaited
  *
- * A peer's record may still be under way, and the sender retransmits. Nothing is locked: a lost update only lets a
- * connection wait again.
+ * The set-associative table `sightings` stores when each unknown flow was first seen. Nothing is locked: a lost update
+ * only makes a connection wait once more.
  */
 #ifndef SLUICE_SYNC_WAIT_H
 #define SLUICE_SYNC_WAIT_H
@@ -17,21 +26,31 @@
 
 #define SYNC_WAIT (2 * config.half_second)
 
-/* By then the second after the wait has brought a retransmission, so another flow may have the slot. */
+/*
+ * How long a flow keeps its slot in `sightings`: 3 s. By then, a retransmission has arrived in the second after the
+ * wait, so another flow may take the slot.
+ */
 #define FIRST_SEEN_RETENTION (3 * SYNC_WAIT)
 
-/* Probes of connections that Java has ended are answered within this time. */
+/*
+ * When the daemon ends connections, it probes their clients. The clients respond within these 3 s, in which no client's
+ * segment waits.
+ */
 #define ENDED_PROBE_WINDOW (3 * SYNC_WAIT)
 
-/* Has this moment, which may be 0 for never, been less than so many jiffies ago? It may be another processor's. */
+/*
+ * Returns whether `timestamp` is less than `jiffies` before `now`. A timestamp of 0 means never. The timestamp may be
+ * slightly in the future, because another CPU may have written it.
+ */
 static __always_inline int time_is_within(__u32 timestamp, __u32 now, __u32 jiffies)
 {
 	return timestamp && now - timestamp + MAX_CLOCK_SKEW < jiffies + MAX_CLOCK_SKEW;
 }
 
 /*
- * Does the flow wait? over: it does not, now or later. In a flood of unknown segments no slot is free, and then
- * nobody waits.
+ * Returns whether the flow's segment must wait, and starts the wait if the flow is new. If `expired` is set, ends the
+ * wait instead, so that the flow waits neither now nor later. A flow that finds no free slot, as in a flood of unknown
+ * segments, does not wait.
  */
 __noinline int sync_wait_track(__u64 key, __u32 now, __u32 expired)
 {
@@ -50,7 +69,8 @@ __noinline int sync_wait_track(__u64 key, __u32 now, __u32 expired)
 		if (entry->tag == tag && entry->seen_at) {
 			if (!expired && time_is_within(entry->seen_at, now, SYNC_WAIT))
 				return 1;
-			WRITE_ONCE(entry->seen_at, (now - SYNC_WAIT) ?: -1); /* a flow that goes on keeps its slot */
+			/* keeps the wait expired, and lets a flow that continues keep its slot */
+			WRITE_ONCE(entry->seen_at, (now - SYNC_WAIT) ?: -1);
 			return 0;
 		}
 		if (oldest->seen_at &&
@@ -69,7 +89,10 @@ static __always_inline bool sync_is_enabled(void)
 	return !DRY_RUN && config.knobs & KNOB_SYNC_ENABLED;
 }
 
-/* A client's segment. A SYN opens its own connection, and nobody answers a reset. */
+/*
+ * Returns whether a client's segment of an unknown connection must wait. Only an ACK or a FIN waits: a SYN opens its
+ * own connection, and a reset provokes no response.
+ */
 __noinline int sync_request_should_wait(__u64 key, __u32 now, __u32 event)
 {
 	struct sync_state *sync = sync_state_get();
@@ -80,6 +103,7 @@ __noinline int sync_request_should_wait(__u64 key, __u32 now, __u32 event)
 	return sync_wait_track(key, now, 0);
 }
 
+/* Returns whether a peer's handshake has been imported within the last two seconds. */
 static __always_inline bool sync_peers_are_opening(__u32 now)
 {
 	struct sync_state *sync = sync_state_get();
@@ -88,8 +112,9 @@ static __always_inline bool sync_peers_are_opening(__u32 now)
 }
 
 /*
- * A server's segment. It may as well belong to a client that has connected to the server directly. So it waits only
- * while peers are opening connections, and not if we have passed its SYN-ACK on.
+ * Returns whether a server's segment of an unknown connection must wait. The segment may just as well belong to a
+ * client that has connected to the server directly. So it waits only while peers are opening connections, and not if
+ * the connection's SYN-ACK has passed through this director.
  */
 __noinline int sync_reply_should_wait(__u64 key, __u32 now, __u32 event)
 {
@@ -98,7 +123,10 @@ __noinline int sync_reply_should_wait(__u64 key, __u32 now, __u32 event)
 	return sync_wait_track(key, now, event == EV_SYN);
 }
 
-/* We have ended the connection ourselves, so nobody is going to send it. */
+/*
+ * Keeps the flow from waiting. Called when this director has ended the connection itself, so that no peer is going to
+ * send it.
+ */
 static __always_inline void sync_wait_cancel(struct flow *flow)
 {
 	if (sync_is_enabled())

@@ -1,14 +1,24 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * shared_cookie: SYN cookies that every director of a cluster accepts. The kernel's are valid on one machine only, and
- * a client that has one counts itself connected before any director has an entry.
+ * shared_cookie: creates and validates SYN cookies that every director of a cluster accepts.
+ *
+ * The SYN proxy (synproxy.h) responds to a SYN with a cookie as its sequence number, and stores nothing. The client
+ * then considers itself connected, although no director has an entry yet. The kernel's cookies are valid on only one
+ * host, so after a failover at that moment the new master would reset the client. With connection sync, the proxy
+ * therefore signs its cookies with a key that all directors share. The daemon writes the keys and the wall clock's
+ * offset into struct sync_state. Without a key, the proxy uses the kernel's cookies.
  *
  * in:       a SYN's addresses, ports and sequence number
- * out:      its cookie
+ * out:      the SYN's cookie; whether a returned cookie is valid
  * maps:     recording (read)
  * verdicts: none
  *
- * From the lowest bit: the number of the segment size (2), the period (2), the key (1), and a signature of it all.
+ * A cookie has this layout, from the lowest bit:
+ *
+ *   bits 0-1   the index of the client's MSS in segment_sizes (synproxy.h)
+ *   bits 2-3   the lowest two bits of the time period
+ *   bit  4     which of the two keys has signed the cookie
+ *   bits 5-31  a SipHash of the input, the full period and bits 0-4
  */
 #ifndef SLUICE_SHARED_COOKIE_H
 #define SLUICE_SHARED_COOKIE_H
@@ -16,7 +26,10 @@
 #include "../../include/maps.h"
 #include "../../include/siphash.h"
 
-/* A period of the wall clock is 69 s. A cookie is valid in its own and the two next to it, as clocks differ. */
+/*
+ * A period is 2^36 ns of the wall clock, about 69 s. A cookie is valid in its own period and in the two adjacent ones,
+ * because the directors' clocks differ.
+ */
 #define COOKIE_PERIOD_SHIFT 36
 
 #define COOKIE_MSS_MASK 0x03
@@ -24,6 +37,10 @@
 #define COOKIE_KEY_BIT 4
 #define COOKIE_CLEAR_MASK 0x1f
 
+/*
+ * The data that a cookie's signature covers. The caller fills in the fields up to syn_seq. `clear_bits` are the
+ * cookie's lowest five bits, which are not part of the hash value.
+ */
 struct cookie_input {
 	struct address client;
 	struct address vip;
@@ -38,6 +55,7 @@ static __always_inline __u32 shared_cookie_period(struct sync_state *sync)
 	return (bpf_ktime_get_ns() + READ_ONCE(sync->cookie_clock)) >> COOKIE_PERIOD_SHIFT;
 }
 
+/* Returns the cookie for a complete input: the signature combined with the clear bits. */
 __noinline __u32 shared_cookie_sign(struct cookie_input *in)
 {
 	struct sync_state *sync = sync_state_get();
@@ -50,7 +68,7 @@ __noinline __u32 shared_cookie_sign(struct cookie_input *in)
 	       in->clear_bits;
 }
 
-/* The cookie, or -1 without a key. */
+/* Returns the cookie for a SYN, or -1 if no shared key is installed. */
 static __always_inline __s64 shared_cookie_make(struct cookie_input *in, __u32 mss_idx)
 {
 	struct sync_state *sync = sync_state_get();
@@ -63,6 +81,7 @@ static __always_inline __s64 shared_cookie_make(struct cookie_input *in, __u32 m
 	return shared_cookie_sign(in);
 }
 
+/* Returns whether the cookie was made for this SYN with a valid key, in the current period or an adjacent one. */
 static __always_inline bool shared_cookie_is_valid(struct cookie_input *in, __u32 cookie)
 {
 	struct sync_state *sync = sync_state_get();

@@ -1,15 +1,22 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * stale_entry: lets a client that has answered a SYN cookie replace the entry of its earlier connection.
+ * stale_entry: lets a client that has returned a valid SYN cookie replace the entry of its earlier connection from the
+ * same port.
+ *
+ * Behind the SYN proxy (synproxy.h), it is the client's ACK that opens a connection. That ACK may find an old entry
+ * with the same client address and port. The proxy responds to a SYN even if the flow has an entry in TIME_WAIT. The
+ * old entry may also be open: the SYN may have gone to the previous master, or a peer's copy may have arrived between
+ * the SYN and the ACK. Without this stage, the ACK would go to the old connection's server, and the client would be
+ * reset or wait forever.
+ *
+ * On the slow path of both hooks, synproxy_should_check_ack() (conn/connection.h) selects the ACKs to check, and sends
+ * them to the proxy's cookie program. That program validates the cookie and calls synproxy_finish_cookie_check(). A
+ * stale entry is deleted there, and the ACK then runs through the slow path again and opens the new connection.
  *
  * in:       a flow whose ACK carries a valid cookie
- * out:      whether the flow is now without an entry, so that the ACK opens a connection
+ * out:      whether the flow is left without an entry, so that the ACK opens a connection
  * maps:     conns, embryos (write), locks; those of lport_assign
  * verdicts: collision
- *
- * The SYN proxy answers a SYN if its flow has no entry or one in TIME_WAIT. The ACK may also find an open entry: the SYN
- * may have gone to the previous master, or a peer's copy may have arrived in between. Without this stage the ACK would go to the old
- * connection's server, and the client would be reset or wait for ever. synproxy_should_check_ack() selects the ACKs to check.
  */
 #ifndef SLUICE_STALE_ENTRY_H
 #define SLUICE_STALE_ENTRY_H
@@ -17,7 +24,7 @@
 #include "../nat/second_connection.h"
 #include "synproxy.h"
 
-/* The flow's local port if it leads to this port of the server, else NULL. */
+/* Returns the entry's local port if it was allocated for this port of the server, and otherwise NULL. */
 static __always_inline struct local_port *synproxy_find_entry_lport(struct flow *flow,
 								    struct conn_ref *ref,
 								    __u32 real_idx,
@@ -35,9 +42,10 @@ static __always_inline struct local_port *synproxy_find_entry_lport(struct flow 
 }
 
 /*
- * Was the port's connection opened with this cookie? Once the server has the client's address, the port no longer
- * stores the client's first sequence number, but the server's cookie and the offsets still add up to ours. The kernel
- * accepts the neighbors of its cookie, too.
+ * Returns whether the port's connection was opened with the cookie in `auth`. Normally the client's first sequence
+ * number shows that. Once the server has received the client's address, the port no longer stores that number. The
+ * proxy's cookie is then reconstructed from the server's cookie and the sequence number offsets. The comparison has a
+ * margin, because the kernel also accepts values next to its cookie.
  */
 static __always_inline bool synproxy_lport_has_cookie(const struct local_port *lport,
 						      const struct synproxy_auth *auth)
@@ -51,14 +59,17 @@ static __always_inline bool synproxy_lport_has_cookie(const struct local_port *l
 	return auth->cookie - cookie <= COOKIE_MARGIN;
 }
 
-/* What a proven ACK means for the entry that its flow has. */
+/* How an ACK with a valid cookie relates to the existing entry of its flow. */
 enum entry_match {
 	ENTRY_SAME_CONN,	/* the ACK is a duplicate of the one that opened the entry */
-	ENTRY_STALE,	/* the entry has been deleted, or there is none any more */
-	ENTRY_COLLIDES, /* it may belong to a live connection from the same client port: second_connection.h */
+	ENTRY_STALE,	/* the entry belongs to an earlier connection and is deleted, or is already gone */
+	ENTRY_COLLIDES, /* the entry may be a live connection from the same client port (nat/second_connection.h) */
 };
 
-/* Has the client of a firewall mark reached this port of the server by another destination than the draft's? */
+/*
+ * Returns whether the client of a firewall mark service has already reached this server port through a different VIP or
+ * port than the destination in `spkt`.
+ */
 __noinline int synproxy_vip_differs(struct synproxy_packet *spkt, struct flow *flow, __u32 real_idx,
 				    __u32 server_port)
 {
@@ -80,6 +91,10 @@ __noinline int synproxy_vip_differs(struct synproxy_packet *spkt, struct flow *f
 	return collision_vip_differs(real_idx, server_port);
 }
 
+/*
+ * Compares the ACK in `spkt` with the flow's entry. Only a multi-port service can have two live connections from one
+ * client port, so for other services an entry with another cookie is always stale.
+ */
 static __always_inline enum entry_match synproxy_match_entry(struct synproxy_packet *spkt,
 							     struct flow *flow,
 							     struct conn_ref *ref,
@@ -106,9 +121,9 @@ static __always_inline enum entry_match synproxy_match_entry(struct synproxy_pac
 }
 
 /*
- * Compares the ACK in the draft with its flow's entry, and deletes the entry if it is stale. Returns an enum
- * entry_match. The SYN proxy's programs are loaded separately and have their own conn_request_scratch(), so the flow is built
- * again.
+ * Compares the ACK in `spkt` with its flow's entry under the flow's lock, and deletes the entry if it is stale. Returns
+ * an enum entry_match. The flow is rebuilt from the packet, because the SYN proxy's programs are loaded separately and
+ * do not share conn_request_scratch() with the slow path.
  */
 __noinline int synproxy_resolve_entry(struct synproxy_packet *spkt, __u32 family)
 {
@@ -129,7 +144,7 @@ __noinline int synproxy_resolve_entry(struct synproxy_packet *spkt, __u32 family
 		  auth->now);
 	lock = conn_lock(&flow);
 	if (!lock)
-		return ENTRY_COLLIDES; /* the client sends its ACK again */
+		return ENTRY_COLLIDES; /* the lock is contended: drop the ACK, and the client will send another */
 	if (conn_find_ref(&flow, &ref)) {
 		match = synproxy_match_entry(spkt, &flow, &ref, auth);
 		if (match == ENTRY_STALE)
@@ -142,8 +157,10 @@ __noinline int synproxy_resolve_entry(struct synproxy_packet *spkt, __u32 family
 }
 
 /*
- * Ends the check that synproxy_should_check_ack() has requested. Returns VERDICT_CONTINUE if the ACK passes through the stages again,
- * VERDICT_COLLISION if it is dropped, and VERDICT_NO_CONNECTION if its flow has no entry and it has no cookie.
+ * Decides what happens to a segment after its cookie check, and completes a check that synproxy_should_check_ack() has
+ * requested. `verified` says whether the cookie is valid. Returns VERDICT_CONTINUE if the segment runs through the slow
+ * path again, VERDICT_COLLISION if it is dropped, and VERDICT_NO_CONNECTION if it has neither an entry nor a valid
+ * cookie.
  */
 static __always_inline __u32 synproxy_finish_cookie_check(struct synproxy_packet *spkt,
 							  __u32 family, bool verified)

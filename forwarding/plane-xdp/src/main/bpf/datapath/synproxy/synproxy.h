@@ -1,25 +1,36 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * synproxy: a server hears of a client only when it has answered a cookie.
+ * synproxy: the SYN proxy's packets and cookies. The proxy protects real servers from SYN floods.
  *
- * in:       a client's SYN or first ACK; what goes to a server that has not answered yet, and its answer
- * out:      the packet that comes in its place
- * maps:     drafts, proofs; those of tcp_adjust and lport_assign
- * verdicts: proxied, no_connection (an ACK without a cookie)
+ * For a service with SERVICE_SYNPROXY, the director completes the TCP handshake with the client itself, using a SYN
+ * cookie. Only then does it open a connection to a server. A SYN from a forged address therefore creates no state and
+ * never reaches a server.
  *
  *   client             director            server
  *   SYN             ->
- *                   <- SYN, ACK                      seq: a cookie; window 0: nothing may come yet
- *   ACK             ->                               opens the connection as a SYN does elsewhere (synproxy_auth.h)
+ *                   <- SYN-ACK                       the sequence number is a cookie; window 0 holds back data
+ *   ACK             ->                               a valid cookie opens the connection (synproxy_auth.h)
  *                      SYN              ->
- *                                       <- SYN, ACK
+ *                                       <- SYN-ACK
  *                      ACK              ->
- *                   <- ACK                           opens the window
+ *                   <- ACK                           a window update lets the client send
  *
- * From then on tcp_adjust.h puts right what both sides count differently. Nothing is remembered of a SYN: what its
- * client offered comes back in the timestamp's echo, and its segment size in the cookie. Whatever the client
- * sends before its server has answered becomes another SYN; for a client that is silent hooks/tc_syn_resend.h
- * retransmits it.
+ * This file validates cookies and builds these packets. A BPF program cannot create a packet, so each one is built in a
+ * struct synproxy_packet and then overwrites the packet that triggered it. The callers are separate programs that
+ * follow the slow path by tail calls: hooks/synproxy_programs.h at both hooks, and hooks/tc_synproxy.h for the server's
+ * SYN-ACK.
+ *
+ * in:       a client's SYN or first ACK; a segment for a server that has not responded yet; that server's SYN-ACK
+ * out:      the packet that replaces the received one
+ * maps:     drafts, proofs; those of tcp_adjust and lport_assign
+ * verdicts: proxied, no_connection (an ACK without a valid cookie)
+ *
+ * Nothing is stored for a client's SYN. Its MSS is encoded in the cookie. Its window scale and SACK options are encoded
+ * in the proxy's timestamp, which the client echoes.
+ *
+ * Until the server has responded, each segment from the client is turned into another SYN to the server. For a silent
+ * client, hooks/tc_syn_resend.h retransmits the SYN. After both handshakes, the two sides differ in their sequence
+ * numbers, timestamps and window scales, and packet/tcp_adjust.h translates each segment.
  */
 #ifndef SLUICE_SYNPROXY_H
 #define SLUICE_SYNPROXY_H
@@ -28,7 +39,10 @@
 #include "synproxy_auth.h"
 #include "shared_cookie.h"
 
-/* A packet without data: its IP header ends where the other family's does. */
+/*
+ * A TCP segment without payload that is being built. The IPv4 header is padded in front, so that the TCP header has the
+ * same offset for both families.
+ */
 struct synproxy_packet {
 	union {
 		struct ipv6hdr ip6;
@@ -41,7 +55,7 @@ struct synproxy_packet {
 	__u32 option[OPTION_WORDS];
 };
 
-/* 0 -> a processor has one packet at a time. */
+/* The packet that is being built. One per CPU is enough, because a CPU processes one packet at a time. */
 PERCPU_MAP(drafts, struct synproxy_packet, 1);
 
 static __always_inline struct synproxy_packet *synproxy_packet_scratch(void)
@@ -51,13 +65,14 @@ static __always_inline struct synproxy_packet *synproxy_packet_scratch(void)
 	return bpf_map_lookup_elem(&drafts, &zero);
 }
 
-/* The segment sizes that the kernel's cookies tell apart. */
+/* The MSS values that a cookie can encode, for IPv4 and for IPv6. They are the same as in the kernel's SYN cookies. */
 #define MSS_TABLE_SIZE 4
 const __u16 segment_sizes[2][MSS_TABLE_SIZE] = { { 536, 1300, 1440, 1460 }, { 1220, 1420, 1440, 8940 } };
 
 /*
- * The most that clients may put into a segment, as their server is not known yet: what fits Ethernet, less what tells
- * the server who they are. All servers of a service have that alike.
+ * Returns the MSS to advertise to a client whose server is not known yet. That is the MSS for Ethernet, less the bytes
+ * that are reserved for sending the client's address to the server (PROXY protocol or TOA). All servers of a service
+ * reserve the same amount, so the first server's value is used.
  */
 static __always_inline __u32 synproxy_advertised_mss(__u32 family, __u32 service_idx)
 {
@@ -73,7 +88,11 @@ static __always_inline __u32 tcp_mss_option(__u32 mss)
 	return bpf_htonl(TCP_OPTION_MSS << 24 | 4 << 16 | mss);
 }
 
-/* Options of a SYN. wscale: the sender's */
+/*
+ * Writes the options of a SYN or SYN-ACK. `syn_options` holds the client's SYN_OPT_… bits, and `wscale` is the window
+ * scale to advertise. Without timestamps, only the MSS is written, because the other options cannot be recovered from a
+ * cookie.
+ */
 static __always_inline void synproxy_write_syn_options(struct synproxy_packet *spkt, __u32 mss,
 						       __u32 syn_options, __u32 wscale, __u32 tsval,
 						       __u32 tsecr)
@@ -94,7 +113,7 @@ static __always_inline void synproxy_write_syn_options(struct synproxy_packet *s
 				  : 0x01000000 | TCP_OPTION_WSCALE << 16 | 3 << 8 | wscale);
 }
 
-/* Options of any other packet. */
+/* Writes the options of a segment other than a SYN: the timestamps, or nothing if `tsval` is 0. */
 static __always_inline void synproxy_write_timestamps(struct synproxy_packet *spkt, __u32 tsval,
 						      __u32 tsecr)
 {
@@ -107,14 +126,17 @@ static __always_inline void synproxy_write_timestamps(struct synproxy_packet *sp
 	spkt->option[2] = bpf_htonl(tsecr);
 }
 
-/* Begins with the packet's own IP header, without its options; 0: it is cut off. */
+/*
+ * Begins a new segment from the received packet's IP header at offset `l3`, without IP options and with a zeroed TCP
+ * header. Returns NULL if the packet is truncated.
+ */
 static __always_inline struct synproxy_packet *synproxy_packet_init(CTX_TYPE *ctx, __u32 family,
 								    __u32 l3)
 {
 	struct synproxy_packet *spkt = synproxy_packet_scratch();
 	void *data = (void *)(long)ctx->data, *end = (void *)(long)ctx->data_end;
 
-	OPTIMIZER_HIDE_VAR(data); /* else clang keeps 32 bits of it on the stack */
+	OPTIMIZER_HIDE_VAR(data); /* otherwise clang spills only 32 bits of the pointer to the stack */
 	OPTIMIZER_HIDE_VAR(end);
 	data += l3 & 0x1f;
 	if (!spkt || data + (family == FAMILY_IPV6 ? sizeof(spkt->ip6) : sizeof(spkt->ip)) > end)
@@ -133,7 +155,10 @@ static __always_inline struct synproxy_packet *synproxy_packet_init(CTX_TYPE *ct
 	return spkt;
 }
 
-/* The packet's headers once more: each part of the programs has its own; 0: they are cut off. */
+/*
+ * Parses the packet again after a tail call, because separately loaded programs do not share scratch memory. Returns
+ * NULL if the packet cannot be parsed.
+ */
 static __always_inline struct parsed_headers *parse_in_new_program(CTX_TYPE *ctx, __u32 family)
 {
 	struct parsed_headers *hdrs = parsed_headers_scratch();
@@ -144,7 +169,9 @@ static __always_inline struct parsed_headers *parse_in_new_program(CTX_TYPE *ctx
 	return parse_to_scratch(ctx, family) == VERDICT_CONTINUE ? hdrs : NULL;
 }
 
-/* The packet goes back to where the other one came from. */
+/*
+ * Swaps the source and destination addresses and ports, so that the segment goes back to the received packet's sender.
+ */
 static __always_inline void synproxy_packet_reverse(struct synproxy_packet *spkt, __u32 family)
 {
 	__u16 port = spkt->tcp.source;
@@ -164,7 +191,10 @@ static __always_inline void synproxy_packet_reverse(struct synproxy_packet *spkt
 	}
 }
 
-/* Lengths and checksums. csum_complete: else the device computes TCP's. Bytes of the packet. */
+/*
+ * Fills in the lengths and checksums, and returns the length of the IP packet in bytes. If `csum_complete` is 0, the
+ * TCP checksum covers only the pseudo header, and the device completes it.
+ */
 static __always_inline __u32 synproxy_packet_finish(struct synproxy_packet *spkt, __u32 family,
 						    int csum_complete)
 {
@@ -197,12 +227,16 @@ static __always_inline __u32 synproxy_packet_finish(struct synproxy_packet *spkt
 }
 
 /*
- * What the kernel is told as a SYN's sequence number. Some add that and the number of the segment size to the
- * cookie (secure_tcp_syn_cookie), and would take one of two numbers that follow each other for the other.
+ * The sequence number that is passed to the kernel's cookie helpers in place of the SYN's own. Some kernels add both
+ * that number and the MSS index to the cookie (secure_tcp_syn_cookie). They would then accept a cookie for either of
+ * two consecutive sequence numbers, which synproxy_verify_ack() must distinguish.
  */
 #define COOKIE_INPUT_SEQ(seq) ((seq) << 4)
 
-/* The kernel's cookie for a client whose SYN says this; above it the segment size that it remembers. */
+/*
+ * Asks the kernel for a cookie for a SYN with this sequence number and MSS. Returns the cookie in the lower 32 bits,
+ * with the encoded MSS above them, or a negative error. Overwrites parts of the TCP header in `spkt`.
+ */
 static __always_inline __s64 synproxy_kernel_cookie(struct synproxy_packet *spkt, __u32 family,
 						    __u32 syn_seq, __u32 mss)
 {
@@ -214,7 +248,10 @@ static __always_inline __s64 synproxy_kernel_cookie(struct synproxy_packet *spkt
 	return bpf_tcp_raw_gen_syncookie_ipv4(&spkt->ip, &spkt->tcp, 24);
 }
 
-/* Has the kernel made it for a SYN with this sequence number? */
+/*
+ * Returns whether the kernel has made this cookie for a SYN with this sequence number. Overwrites the sequence and
+ * acknowledgment numbers in `spkt`.
+ */
 static __always_inline bool synproxy_is_kernel_cookie(struct synproxy_packet *spkt, __u32 family,
 						      __u32 syn_seq, __u32 cookie)
 {
@@ -239,7 +276,10 @@ static __always_inline void synproxy_cookie_input_init(struct cookie_input *in,
 	}
 }
 
-/* The cluster's cookie for a SYN with this segment size; -1: there is no key. */
+/*
+ * Returns the cluster-wide cookie (shared_cookie.h) for a SYN with this sequence number and MSS, or -1 if no shared key
+ * is installed.
+ */
 __noinline __s64 synproxy_shared_cookie(struct synproxy_packet *spkt, __u32 family, __u32 syn_seq,
 					__u32 mss)
 {
@@ -255,8 +295,9 @@ __noinline __s64 synproxy_shared_cookie(struct synproxy_packet *spkt, __u32 fami
 }
 
 /*
- * More data than a probe of the window has show that a director has opened it. That one's server may have the request,
- * so no other must get it.
+ * Returns whether the segment carries a valid cluster-wide cookie. A segment with more than the one byte of a window
+ * probe is rejected. Such data shows that some director has already opened the client's window. That director's server
+ * may have received the request, so no second server must get it.
  */
 __noinline int synproxy_is_shared_cookie(struct synproxy_packet *spkt, __u32 family, __u32 syn_seq,
 					 __u32 cookie)
@@ -270,7 +311,10 @@ __noinline int synproxy_is_shared_cookie(struct synproxy_packet *spkt, __u32 fam
 	return shared_cookie_is_valid(&in, cookie);
 }
 
-/* The answer to a client's SYN; 0: there is none. */
+/*
+ * Builds the SYN-ACK with a cookie for the client's SYN, whose parsed header is in `adj`. Prefers a cluster-wide cookie
+ * to the kernel's. Returns false if no cookie can be made.
+ */
 static __always_inline bool synproxy_build_client_synack(struct synproxy_packet *spkt,
 							 struct tcp_adjust *adj, __u32 family,
 							 __u32 now)
@@ -299,7 +343,11 @@ static __always_inline bool synproxy_build_client_synack(struct synproxy_packet 
 	return true;
 }
 
-/* The number of the segment size that the client's SYN named. After a minute's end nobody knows: the smallest. */
+/*
+ * Returns the index of the MSS that a valid kernel cookie encodes, by generating the cookie again for each MSS. The
+ * kernel's cookies change every minute. If that has happened since the SYN, none matches, and the result is the
+ * smallest MSS.
+ */
 static __always_inline __u32 synproxy_kernel_cookie_mss_idx(struct synproxy_packet *spkt,
 							    __u32 family, __u32 syn_seq,
 							    __u32 cookie)
@@ -312,7 +360,10 @@ static __always_inline __u32 synproxy_kernel_cookie_mss_idx(struct synproxy_pack
 	return 0;
 }
 
-/* The number of the segment size in a cookie for a SYN with this sequence number; -1: it is none. */
+/*
+ * Validates a cookie of either kind for a SYN with this sequence number. Returns the index of the encoded MSS, or -1 if
+ * the cookie is invalid.
+ */
 static __always_inline int synproxy_decode_cookie(struct synproxy_packet *spkt, __u32 family,
 						  __u32 syn_seq, __u32 cookie)
 {
@@ -323,7 +374,10 @@ static __always_inline int synproxy_decode_cookie(struct synproxy_packet *spkt, 
 		       : -1;
 }
 
-/* Does the ACK bring a cookie of ours? Then its client is proven. */
+/*
+ * Returns whether the client's ACK carries a valid cookie. If it does, marks the flow as verified in
+ * synproxy_auth_scratch(), and stores there what the ACK reveals about the client's SYN.
+ */
 static __always_inline bool synproxy_verify_ack(struct synproxy_packet *spkt,
 						struct tcp_adjust *adj, __u32 family)
 {
@@ -334,7 +388,10 @@ static __always_inline bool synproxy_verify_ack(struct synproxy_packet *spkt,
 	if (!auth)
 		return false;
 	mss_idx = synproxy_decode_cookie(spkt, family, syn_seq, cookie);
-	/* Where the ACK got lost, a probe of the closed window is next; Linux gives it the SYN's own number. */
+	/*
+	 * If the client's ACK was lost, its next segment is a probe of the closed window. Linux sends that probe with
+	 * the SYN's own sequence number, which is one less than the ACK's.
+	 */
 	if (mss_idx < 0)
 		mss_idx = synproxy_decode_cookie(spkt, family, ++syn_seq, cookie);
 	if (mss_idx < 0)
@@ -349,7 +406,7 @@ static __always_inline bool synproxy_verify_ack(struct synproxy_packet *spkt,
 	return true;
 }
 
-/* The SYN to the server. tsval: the client's timestamp */
+/* Builds the SYN to the server, with the options of the client's SYN. `tsval` is the client's timestamp. */
 static __always_inline void synproxy_build_server_syn(struct synproxy_packet *spkt, __u32 tsval,
 						      __u32 family, struct local_port *lport,
 						      struct synproxy_port *proxy)
@@ -369,7 +426,10 @@ static __always_inline void synproxy_build_server_syn(struct synproxy_packet *sp
 		syn_options, wscale, tsval + lport->tsval_delta, 0);
 }
 
-/* What a server would say that does not want the connection. */
+/*
+ * Builds the reset with which a server would refuse the connection. The proxy sends it through the reply path to the
+ * client when the server has not responded in time.
+ */
 static __always_inline void synproxy_build_refusal(struct synproxy_packet *spkt, __u32 family,
 						   struct local_port *lport)
 {
@@ -381,8 +441,8 @@ static __always_inline void synproxy_build_refusal(struct synproxy_packet *spkt,
 }
 
 /*
- * What a client would say to a server that acknowledges something other than its SYN, as it still has an earlier
- * connection (RFC 9293, 3.5.1). The next SYN gets through.
+ * Builds a reset for a server that acknowledges something other than the proxy's SYN, because it still has an earlier
+ * connection. A client would respond in the same way (RFC 9293, 3.5.1). The next SYN then succeeds.
  */
 static __always_inline void synproxy_build_server_reset(struct synproxy_packet *spkt,
 							struct tcp_adjust *adj, __u32 family)
@@ -393,7 +453,10 @@ static __always_inline void synproxy_build_server_reset(struct synproxy_packet *
 	spkt->tcp.doff = 5;
 }
 
-/* The end of the handshake, for the server. Its number is that of the client's data: a header goes in front. */
+/*
+ * Builds the ACK that completes the handshake with the server, from the server's SYN-ACK in `adj`. Its sequence number
+ * is that of the client's first data byte, which leaves space for the PROXY header that the caller may insert in front.
+ */
 static __always_inline void synproxy_build_server_ack(struct synproxy_packet *spkt,
 						      struct tcp_adjust *adj, __u32 family,
 						      struct local_port *lport,
@@ -410,8 +473,9 @@ static __always_inline void synproxy_build_server_ack(struct synproxy_packet *sp
 }
 
 /*
- * The server's answer as a packet that opens the window: what comes after it takes it to the client. header_sent: a header
- * has gone to the server, so this does not say that nothing has (client_addr_on_reply).
+ * Turns the server's SYN-ACK into an ACK that opens the client's window. The caller passes it to the reply path, which
+ * translates it for the client. `header_sent` is 1 if a PROXY header has gone to the server. The ACK then acknowledges
+ * one more byte, so that client_addr_on_reply() does not conclude that the server has missed the header.
  */
 static __always_inline void synproxy_build_window_update(struct synproxy_packet *spkt,
 							 struct tcp_adjust *adj,

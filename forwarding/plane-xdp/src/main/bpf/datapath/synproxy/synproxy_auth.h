@@ -1,9 +1,20 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * synproxy_auth: the client that has just answered a cookie, on the way of its ACK through the stages (synproxy.h).
+ * synproxy_auth: passes the result of a SYN cookie check between the slow path and the SYN proxy's cookie program.
+ *
+ * With the SYN proxy (synproxy.h), a client's ACK may open a connection only if it carries a valid cookie. A separate
+ * BPF program checks the cookie, so the ACK takes three steps, which are joined by tail calls on the same CPU, at
+ * either hook:
+ * 1. The slow path finds no entry for the flow, and calls synproxy_request_challenge().
+ * 2. The cookie program validates the cookie (synproxy_verify_ack()). It stores the flow as verified, together with
+ *    what it has recovered of the client's SYN.
+ * 3. The slow path runs again. This time synproxy_is_verified() is true, so it chooses a server and opens the
+ *    connection.
+ *
+ * A tail call takes no arguments, so the per-CPU struct synproxy_auth carries the state between these steps.
  *
  * in:       a flow
- * out:      whether its client is there, and what is known of it
+ * out:      whether the flow's client has returned a valid cookie, and the parameters of its handshake
  * maps:     proofs
  * verdicts: none
  */
@@ -12,27 +23,36 @@
 
 #include "../conn/table.h"
 
-/* How far the cookie of an ACK has been checked although its flow has an entry: stale_entry.h. */
+/* The progress of a cookie check for an ACK whose flow already has an entry (stale_entry.h). */
 enum cookie_check {
 	COOKIE_CHECK_NONE,
 	COOKIE_CHECK_REQUESTED,
-	COOKIE_CHECK_KEEP_ENTRY, /* the ACK passes through the stages once more, as a segment of that entry */
+	/* the entry stays, and the ACK runs through the slow path again as one of its segments */
+	COOKIE_CHECK_KEEP_ENTRY,
 };
 
+/*
+ * synproxy_verify_ack() writes verified_key, and the fields from `cookie` to syn_options. `window` is the ACK's window
+ * field, and syn_options holds the SYN_OPT_… bits of the client's SYN.
+ */
 struct synproxy_auth {
-	__u64 challenged_key; /* the flow whose client is to prove itself */
-	__u64 verified_key;   /* and the one whose client has; 0: nobody */
-	__u32 now;   /* its time, as the packet may have been dropped on its way */
+	__u64 challenged_key; /* key of the flow that the slow path has sent to the cookie program */
+	__u64 verified_key;   /* key of the flow whose cookie was valid; 0 if there is none */
+	/*
+	 * The time of the challenge, in jiffies. A verification is valid only in the same jiffy, because its packet may
+	 * have been dropped before it used the result.
+	 */
+	__u32 now;
 	__u32 cookie;
-	__u32 cookie_tsval; /* the timestamp that went with it */
-	__u32 first_seq; /* the client's sequence number behind its SYN */
+	__u32 cookie_tsval; /* the timestamp that the proxy sent with the cookie, as the client echoes it */
+	__u32 first_seq; /* sequence number of the client's first data byte, which is its SYN's plus 1 */
 	__u16 window;
 	__u8 syn_options;
-	__u8 check; /* enum cookie_check */
+	__u8 check; /* an enum cookie_check */
 	__u8 spare[4];
 };
 
-/* 0 -> a processor has one packet at a time. */
+/* One entry per CPU is enough, because a CPU processes one packet at a time. */
 PERCPU_MAP(proofs, struct synproxy_auth, 1);
 
 static __always_inline struct synproxy_auth *synproxy_auth_scratch(void)
@@ -42,6 +62,7 @@ static __always_inline struct synproxy_auth *synproxy_auth_scratch(void)
 	return bpf_map_lookup_elem(&proofs, &zero);
 }
 
+/* Returns whether the cookie program has just accepted this flow's cookie. */
 static __always_inline bool synproxy_is_verified(struct flow *flow)
 {
 	struct synproxy_auth *auth = synproxy_auth_scratch();
@@ -49,7 +70,10 @@ static __always_inline bool synproxy_is_verified(struct flow *flow)
 	return auth && auth->verified_key == flow->key && auth->now == flow->now;
 }
 
-/* The next program is to ask this flow's client. */
+/*
+ * Names the flow for the cookie program, which runs next, and clears any earlier result. That program responds to a SYN
+ * with a cookie, or checks the cookie of an ACK.
+ */
 static __always_inline void synproxy_request_challenge(struct flow *flow)
 {
 	struct synproxy_auth *auth = synproxy_auth_scratch();

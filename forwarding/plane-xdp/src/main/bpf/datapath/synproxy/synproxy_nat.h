@@ -1,15 +1,22 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * synproxy_nat: NAT behind a SYN proxy.
+ * synproxy_nat: lets a service with plain NAT use the SYN proxy, by reusing the programs of full NAT.
+ *
+ * The client and the server of a proxied connection use different sequence numbers, so the director must store offsets
+ * for each connection. Plain NAT has no space for them, but full NAT has: the struct local_port. So a proxied NAT
+ * connection gets a local port too, at a placeholder address that appears in no packet (SynProxies.java). Its packets
+ * run through the full NAT programs, which apply the offsets but keep the client's address and port as the source. A
+ * connection that began without a cookie has no local port, and is handled as plain NAT.
+ *
+ * A server's reply is addressed to the client, so the full NAT program cannot find the port by the packet's
+ * destination. Instead, the slow path of both hooks (packet/pipeline.h) first recognizes the packet as a NAT reply, and
+ * calls synproxy_nat_save_reply_lport(). After the tail call, the full NAT program fetches the port with
+ * synproxy_nat_saved_lport().
  *
  * in:       a flow and its server; a server's reply to its client
- * out:      what the SYN proxy knows of the connection; what its server sees of the client
+ * out:      the connection's local port; the source address and port that the server sees
  * maps:     those of nat_reply and lport_assign (read)
  * verdicts: none
- *
- * The two ends of a proxied connection count differently, and full NAT has the place for that: the local port. So
- * such a connection gets one, too, of an address that is in no packet (SynProxies.java), and takes the programs of
- * full NAT, which leave its source as it is. Connections that began without a cookie have no port and are NAT's.
  */
 #ifndef SLUICE_SYNPROXY_NAT_H
 #define SLUICE_SYNPROXY_NAT_H
@@ -18,7 +25,10 @@
 #include "../fnat/lport_assign.h"
 #include "../nat/nat_reply.h"
 
-/* The number of its address << 16 | the flow's port; 0: it has none. */
+/*
+ * Returns the flow's local port in the lower 16 bits, with the index of its local address above them. Returns 0 if the
+ * flow has no local port.
+ */
 __noinline int synproxy_nat_flow_lport(struct flow *flow)
 {
 	struct conn_lport conn_lport;
@@ -32,7 +42,10 @@ __noinline int synproxy_nat_flow_lport(struct flow *flow)
 		       : 0;
 }
 
-/* Has the reply that nat_handle_reply() has just recognised a port? Its place is noted for synproxy_nat_saved_lport(). */
+/*
+ * Returns whether the reply that nat_handle_reply() has just recognized belongs to a proxied connection. If so, saves
+ * the slot of its local port for synproxy_nat_saved_lport().
+ */
 __noinline int synproxy_nat_save_reply_lport(__u32 real_idx, __u32 server_port)
 {
 	struct conn_request *req = conn_request_scratch();
@@ -46,7 +59,11 @@ __noinline int synproxy_nat_save_reply_lport(__u32 real_idx, __u32 server_port)
 	return 1;
 }
 
-/* Is the packet of parsed_headers_scratch() a reply to the client of the noted port, which is one of NAT? */
+/*
+ * Returns whether the saved local port belongs to a proxied NAT connection, and the current packet
+ * (parsed_headers_scratch()) goes from that port's server to its client. The check is needed because the saved slot may
+ * be left over from another packet.
+ */
 __noinline int synproxy_nat_matches_saved_lport(CTX_TYPE *ctx, __u32 family)
 {
 	void *ip = (void *)(long)ctx->data, *end = (void *)(long)ctx->data_end;
@@ -77,7 +94,10 @@ __noinline int synproxy_nat_matches_saved_lport(CTX_TYPE *ctx, __u32 family)
 	       lport->client.word[0] == ip4->daddr;
 }
 
-/* The port that an earlier program has noted, if this is its server's reply to its client. */
+/*
+ * Returns the local port that synproxy_nat_save_reply_lport() has saved if the packet is a reply of that port's
+ * connection, and otherwise NULL.
+ */
 static __always_inline struct local_port *synproxy_nat_saved_lport(struct packet *pkt)
 {
 	struct fnat_request *fnat = synproxy_nat_matches_saved_lport(pkt->ctx, pkt->family)
@@ -87,14 +107,20 @@ static __always_inline struct local_port *synproxy_nat_saved_lport(struct packet
 	return fnat ? TABLE_AT(local_ports, fnat->lport_slot) : NULL;
 }
 
-/* The address that the server sees the connection come from. */
+/*
+ * Returns the source address that the server sees: the client's for NAT behind the SYN proxy, and the local address for
+ * full NAT.
+ */
 static __always_inline struct address *lport_source_address(struct local_port *lport)
 {
 	return real_is_synproxy_nat(lport->real_idx) ? &lport->client
 						     : TABLE_AT(local_addresses, lport->addr_idx);
 }
 
-/* And the port. */
+/*
+ * Returns the source port that the server sees: the client's for NAT behind the SYN proxy, and the local port for full
+ * NAT.
+ */
 static __always_inline __u16 lport_source_port(struct local_port *lport)
 {
 	return real_is_synproxy_nat(lport->real_idx) ? READ_ONCE(lport->key) >> 32 : lport->port;
